@@ -127,3 +127,26 @@ async fn only_an_idle_connection_is_asked() {
     assert!(answers(&db).await);
     assert_eq!(wire.take(), 2, "a question, and the statement");
 }
+
+#[tokio::test]
+async fn a_connection_is_dropped_after_an_abandoned_an_unanswered_or_a_read_only_statement() {
+    let plane = TestPlane::start().await;
+    let mut tunnel = Tunnel::before(&plane.database_url).await;
+    let separator = if tunnel.url.contains('?') { '&' } else { '?' };
+    tunnel.url = format!("{}{separator}options=-c%20statement_timeout%3D1s", tunnel.url);
+    let db = tunnel.pool(Duration::from_secs(3600));
+    let run = async |sql: &str| db.conn().await.unwrap().execute(sql, &[]).await;
+    assert!(answers(&db).await);
+
+    tunnel.silence();
+    assert!(!answers(&db).await && answers(&db).await, "abandoned");
+    tunnel.silence();
+    assert!(run("SELECT").await.unwrap_err().is_transient() && answers(&db).await, "unanswered");
+    run("SET default_transaction_read_only = on").await.unwrap();
+    assert!(run("DELETE FROM readiness_checks").await.unwrap_err().is_transient());
+    run("DELETE FROM readiness_checks").await.unwrap();
+    assert_eq!(tunnel.made.load(Ordering::SeqCst), 4);
+
+    tunnel.url += "%20-c%20default_transaction_read_only%3Don";
+    assert!(tunnel.pool(IDLE).conn().await.is_err_and(|error| error.is_transient()), "a standby is refused");
+}

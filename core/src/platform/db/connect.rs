@@ -7,8 +7,10 @@ use deadpool_postgres::{
     Hook, HookError, Manager, ManagerConfig, Pool, PoolError, QueueMode, RecyclingMethod,
 };
 use futures::future::BoxFuture;
+use tokio_postgres::config::TargetSessionAttrs;
 use tokio_postgres::{Config, NoTls};
 
+use super::health::{PoolHealth, Watch};
 use super::holders::Holders;
 use super::{Conn, DbError, Tx};
 
@@ -53,6 +55,7 @@ pub(super) const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Db {
     pool: Pool,
     mode: PgMode,
+    health: Arc<PoolHealth>,
     /// Set only in tests.
     pub(super) holders: Option<Arc<Holders>>,
 }
@@ -91,10 +94,12 @@ impl Db {
         let connect_timeout = config.get_connect_timeout().copied().unwrap_or(CONNECT_TIMEOUT);
         config
             .connect_timeout(connect_timeout)
+            .target_session_attrs(TargetSessionAttrs::ReadWrite)
             .keepalives(true)
             .tcp_user_timeout(Duration::from_secs(5))
             .application_name("plumbline");
         let manager_config = ManagerConfig { recycling_method: RecyclingMethod::Fast };
+        let health = Arc::new(PoolHealth::default());
         let pool = Pool::builder(Manager::from_config(config, tls, manager_config))
             .max_size(connect.pool_size)
             // Each connection prepares and plans every statement for itself, so the last one used is the fastest.
@@ -102,21 +107,11 @@ impl Db {
             .runtime(deadpool_postgres::Runtime::Tokio1)
             .wait_timeout(Some(WAIT_TIMEOUT))
             .create_timeout(Some(connect_timeout * 2))
-            .pre_recycle(Hook::async_fn(move |client, metrics| {
-                Box::pin(async move {
-                    if metrics.last_used() < idle_before_check {
-                        return Ok(());
-                    }
-                    let check = tokio::time::timeout(CHECK_TIMEOUT, client.simple_query("SELECT 1")).await;
-                    match check {
-                        Ok(Ok(_)) => Ok(()),
-                        _ => Err(HookError::message("the connection health check failed")),
-                    }
-                })
-            }))
+            .post_create(checking(&health, Duration::ZERO, connect_timeout))
+            .pre_recycle(checking(&health, idle_before_check, CHECK_TIMEOUT))
             .build()
             .map_err(|error| DbError::Unavailable(error.into()))?;
-        Ok(Self { pool, mode: connect.mode, holders: Holders::if_checked() })
+        Ok(Self { pool, mode: connect.mode, health, holders: Holders::if_checked() })
     }
 
     /// How statements are sent.
@@ -133,7 +128,9 @@ impl Db {
         // The error's own message is for API clients, and omits causes such as a wrong password or an unknown CA.
         let log_cause = |error: &PoolError| {
             if let PoolError::Backend(error) = error {
-                tracing::warn!(cause = plumbline_http::root_cause(error), "cannot connect to the database");
+                let cause = plumbline_http::root_cause(error);
+                let remedy = cause.contains("UnknownIssuer").then_some("set the CA file in PGSSLROOTCERT");
+                tracing::warn!(cause, remedy, "cannot connect to the database");
             }
         };
         Box::pin(async move {
@@ -141,7 +138,8 @@ impl Db {
                 Some(holders) => Some(Box::pin(holders.admit(&self.pool)).await?),
                 None => None,
             };
-            Ok(Conn { client: self.pool.get().await.inspect_err(log_cause)?, mode: self.mode, _permit })
+            let client = Some(self.pool.get().await.inspect_err(log_cause)?);
+            Ok(Conn { client, mode: self.mode, watch: Watch::new(Arc::clone(&self.health)), _permit })
         })
     }
 
@@ -162,4 +160,19 @@ impl Db {
     pub fn close(&self) {
         self.pool.close();
     }
+}
+
+/// Checks a connection that has been idle for this long, or since another one failed.
+fn checking(health: &Arc<PoolHealth>, idle: Duration, limit: Duration) -> Hook {
+    let health = Arc::clone(health);
+    Hook::async_fn(move |client, metrics| {
+        let health = Arc::clone(&health);
+        Box::pin(async move {
+            let is_due = metrics.last_used() >= idle || health.is_doubted_within(metrics.last_used());
+            if is_due && !health.check(client, limit).await {
+                return Err(HookError::message("the database is read-only, or does not respond"));
+            }
+            Ok(())
+        })
+    })
 }

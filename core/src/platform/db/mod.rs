@@ -7,6 +7,7 @@
 pub(crate) mod commit_hooks;
 mod connect;
 mod error;
+mod health;
 mod holders;
 mod migrate;
 mod param;

@@ -6,6 +6,7 @@ use futures::future::BoxFuture;
 use tokio_postgres::Row;
 use tokio_postgres::types::{ToSql, Type};
 
+use super::health::Watch;
 use super::{DbError, Param, PgMode};
 
 /// Hides the driver's deeply nested futures. Otherwise the compiler analyzes them again for every statement of every
@@ -45,8 +46,10 @@ pub trait Query: Sync {
 
 /// A connection outside a transaction: each statement commits by itself.
 pub struct Conn {
-    pub(super) client: deadpool_postgres::Object,
+    /// `None` only while it is dropped.
+    pub(super) client: Option<deadpool_postgres::Object>,
     pub(super) mode: PgMode,
+    pub(super) watch: Watch,
     pub(super) _permit: Option<tokio::sync::OwnedSemaphorePermit>,
 }
 
@@ -54,16 +57,31 @@ pub struct Conn {
 pub struct Tx<'a> {
     tx: deadpool_postgres::Transaction<'a>,
     mode: PgMode,
+    watch: &'a Watch,
+}
+
+impl Drop for Conn {
+    fn drop(&mut self) {
+        if let Some(unusable) = self.client.take_if(|_| !self.watch.finish()) {
+            drop(deadpool_postgres::Object::take(unusable));
+        }
+    }
 }
 
 impl Conn {
+    fn client(&self) -> &deadpool_postgres::Object {
+        self.client.as_ref().expect("it is not dropped")
+    }
+
     /// Begins a transaction.
     pub async fn begin(&mut self) -> Result<Tx<'_>, DbError> {
         self.begin_boxed().await
     }
 
     fn begin_boxed(&mut self) -> Boxed<'_, Tx<'_>> {
-        Box::pin(async move { Ok(Tx { tx: self.client.transaction().await?, mode: self.mode }) })
+        let (client, watch) = (self.client.as_mut().expect("it is not dropped"), &self.watch);
+        let mode = self.mode;
+        Box::pin(async move { Ok(Tx { tx: watch.run(client.transaction()).await?, mode, watch }) })
     }
 
     /// All rows of a statement that is planned for its values each time. A prepared statement soon gets a generic plan,
@@ -73,16 +91,28 @@ impl Conn {
         sql: &'f str,
         params: &'f [&'f dyn Param],
     ) -> Boxed<'f, Vec<Row>> {
-        Box::pin(async move { Ok(self.client.query_typed(sql, &typed(params)).await?) })
+        Box::pin(async move { self.watch.run(self.client().query_typed(sql, &typed(params))).await })
     }
 
     /// Several statements without parameters: migrations and tests only.
     pub async fn batch(&self, sql: &str) -> Result<(), DbError> {
-        Ok(self.client.batch_execute(sql).await?)
+        Ok(self.client().batch_execute(sql).await?)
     }
 }
 
-impl Tx<'_> {
+impl<'a> Tx<'a> {
+    fn client(&self) -> &deadpool_postgres::Transaction<'a> {
+        &self.tx
+    }
+
+    /// Replaces the role's time limit for the remaining statements.
+    pub(crate) async fn set_timeout(&self, seconds: u64) -> Result<(), DbError> {
+        self.watch.set_timeout(seconds * 1000);
+        self.execute("SELECT set_config('statement_timeout', $1, true)", &[&format!("{seconds}s")])
+            .await
+            .map(drop)
+    }
+
     /// Makes everything since `begin` durable.
     pub async fn commit(self) -> Result<(), DbError> {
         commit_boxed(self).await
@@ -97,7 +127,7 @@ impl Tx<'_> {
 fn commit_boxed(tx: Tx<'_>) -> Boxed<'_, ()> {
     Box::pin(async move {
         super::commit_hooks::run(&tx).await?;
-        Ok(tx.tx.commit().await?)
+        tx.watch.run(tx.tx.commit()).await
     })
 }
 
@@ -118,7 +148,7 @@ fn untyped<'p>(params: &[&'p dyn Param]) -> Vec<&'p (dyn ToSql + Sync)> {
 }
 
 macro_rules! implement_query {
-    ($target:ty, $field:ident) => {
+    ($target:ty) => {
         impl Query for $target {
             async fn query(&self, sql: &str, params: &[&dyn Param]) -> Result<Vec<Row>, DbError> {
                 self.query_boxed(sql, params).await
@@ -139,34 +169,34 @@ macro_rules! implement_query {
 
         impl $target {
             fn query_boxed<'f>(&'f self, sql: &'f str, params: &'f [&'f dyn Param]) -> Boxed<'f, Vec<Row>> {
-                Box::pin(async move {
-                    Ok(match self.mode {
+                Box::pin(self.watch.run(async move {
+                    match self.mode {
                         PgMode::Direct => {
-                            let statement = self.$field.prepare_typed_cached(sql, &types(params)).await?;
-                            self.$field.query(&statement, &untyped(params)).await?
+                            let statement = self.client().prepare_typed_cached(sql, &types(params)).await?;
+                            self.client().query(&statement, &untyped(params)).await
                         }
-                        PgMode::Pooled => self.$field.query_typed(sql, &typed(params)).await?,
-                    })
-                })
+                        PgMode::Pooled => self.client().query_typed(sql, &typed(params)).await,
+                    }
+                }))
             }
 
             fn execute_boxed<'f>(&'f self, sql: &'f str, params: &'f [&'f dyn Param]) -> Boxed<'f, u64> {
-                Box::pin(async move {
-                    Ok(match self.mode {
+                Box::pin(self.watch.run(async move {
+                    match self.mode {
                         PgMode::Direct => {
-                            let statement = self.$field.prepare_typed_cached(sql, &types(params)).await?;
-                            self.$field.execute(&statement, &untyped(params)).await?
+                            let statement = self.client().prepare_typed_cached(sql, &types(params)).await?;
+                            self.client().execute(&statement, &untyped(params)).await
                         }
-                        PgMode::Pooled => self.$field.execute_typed(sql, &typed(params)).await?,
-                    })
-                })
+                        PgMode::Pooled => self.client().execute_typed(sql, &typed(params)).await,
+                    }
+                }))
             }
         }
     };
 }
 
-implement_query!(Conn, client);
-implement_query!(Tx<'_>, tx);
+implement_query!(Conn);
+implement_query!(Tx<'_>);
 
 /// Reads a text column that holds one word of an enum.
 pub(crate) fn word<T>(row: &Row, column: &str, parse: impl Fn(&str) -> Option<T>) -> Result<T, DbError> {
