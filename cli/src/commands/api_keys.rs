@@ -96,6 +96,8 @@ pub(super) struct WithAccess<T> {
     pub(super) rights: Rights,
     #[serde(default)]
     pub(super) warnings: Vec<String>,
+    #[serde(default)]
+    is_owner_disabled: bool,
 }
 
 #[derive(Clone, Copy, Default, Deserialize)]
@@ -155,7 +157,8 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
                 let key = shown.record;
                 let access = describe_access(&key.capability, shown.rights);
                 let used = ago(key.last_used_at, Utc::now());
-                let status = status(&key);
+                let is_disabled = shown.is_owner_disabled && key.revoked_at.is_none();
+                let status = if is_disabled { "owner disabled".into() } else { status(&key) };
                 [key.id, key.name, key.token_prefix + "…", access, used, status]
             })
         }

@@ -6,7 +6,9 @@ use super::executors::warm;
 use super::sweeps::{self, Failure};
 use crate::Deps;
 use crate::delivery::notifications;
+use crate::formats::text::abridge;
 use crate::identity::oidc_logins::settings::Mode;
+use crate::identity::users::sign_ons;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::config::{registry, service as config};
 use crate::platform::db::{DbError, Query};
@@ -14,6 +16,7 @@ use crate::platform::tasks::holds::{self, PauseError};
 use crate::platform::tasks::pools::{self, PoolLoad};
 use crate::platform::tasks::waits;
 
+const USERS_NAMED_MAX: usize = 50;
 const WARM_REMEDY: &str = "Runs start cold instead. Check the quota, the executor's log, and that its image has the server's version.";
 const CHANNEL_REMEDY: &str =
     "Correct the channel with `plumb integration set`, and try it with `plumb integration test`.";
@@ -73,6 +76,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
         ));
     }
     checks.extend(sign_on(&conn, deps).await?);
+    checks.extend(suspension(&conn, deps).await?);
     checks.extend(notifications::failing_channels(&conn).await?.into_iter().map(|[unit, channel, error]| {
         Check::warning(
             "notifications",
@@ -108,6 +112,26 @@ async fn sign_on(query: &impl Query, deps: &Deps) -> Result<Option<Check>, DbErr
             "Run `plumb config set auth.sign_on_max_hours 24`.",
         ),
         hours => Check::ok("sign-on", format!("a new sign-on lasts at most {hours} hours")),
+    }))
+}
+
+async fn suspension(query: &impl Query, deps: &Deps) -> Result<Option<Check>, DbError> {
+    let values = config::platform(query, &[&registry::SUSPEND_AFTER_DAYS, &registry::AUTH_PROVIDER]).await?;
+    if Mode::of(&values, deps) != Mode::Both
+        || values.integer(&registry::SUSPEND_AFTER_DAYS, &deps.limits) == 0
+    {
+        return Ok(None);
+    }
+    let users = sign_ons::list_uncontrolled(query).await?;
+    Ok((!users.is_empty()).then(|| {
+        Check::warning(
+            "suspension",
+            format!(
+                "these users only have a password, and are never suspended: {}",
+                abridge(&users, USERS_NAMED_MAX)
+            ),
+            "Have them sign on through the provider once, or run `plumb config set auth.provider oidc`.",
+        )
     }))
 }
 

@@ -19,9 +19,18 @@ use crate::answers::{Asker, redirect};
 use crate::cookie::{self, Begun};
 
 /// The error codes of RFC 6749 that are no decision about the user. The audit log gets them as the reason.
-const FAULTS: [&str; 6] = [
+const FAULTS: [&str; 15] = [
+    "account_selection_required",
+    "consent_required",
+    "interaction_required",
     "invalid_request",
+    "invalid_request_object",
+    "invalid_request_uri",
     "invalid_scope",
+    "login_required",
+    "registration_not_supported",
+    "request_not_supported",
+    "request_uri_not_supported",
     "server_error",
     "temporarily_unavailable",
     "unauthorized_client",

@@ -92,6 +92,18 @@ pub async fn unlink(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError>
         .await
 }
 
+/// Those of the users who are disabled or suspended.
+pub async fn list_disabled(deps: &Deps, among: Vec<UserId>) -> Result<Vec<UserId>, DbError> {
+    store::disabled(&deps.db.conn().await?, among).await
+}
+
+/// The email addresses of the users who sign in only with a password, other than superadmins.
+pub(crate) async fn list_uncontrolled(
+    query: &impl crate::platform::db::Query,
+) -> Result<Vec<String>, DbError> {
+    store::list_uncontrolled(query).await
+}
+
 /// Suspends the users whose last single sign-on is older than `auth.suspend_after_days`.
 pub(crate) async fn suspend_absent(deps: &Deps) -> Result<usize, DbError> {
     let settings = [&registry::SUSPEND_AFTER_DAYS, &registry::AUTH_PROVIDER];
@@ -104,7 +116,9 @@ pub(crate) async fn suspend_absent(deps: &Deps) -> Result<usize, DbError> {
     }
     deps.db
         .transaction(async |tx| {
-            let suspended = store::suspend(tx, days, SUSPENSIONS_PER_SWEEP).await?;
+            let suspended =
+                store::suspend(tx, days, Mode::of(&values, deps) == Mode::Oidc, SUSPENSIONS_PER_SWEEP)
+                    .await?;
             let entries = Vec::from_iter(suspended.iter().map(|(id, email)| {
                 let details = json!({ "email": email, "source": "oidc", "suspended_after_days": days });
                 entry(Actor::System, Action::UserDisable, *id, details)

@@ -117,7 +117,8 @@ pub(super) async fn update(
 // Without a new `confirmed_at`, the next sweep would suspend an enabled user again.
 const SET_DISABLED: &str = "
     UPDATE users SET disabled_at = CASE WHEN $2 THEN plumbline_now() END, suspended_at = NULL, updated_at = plumbline_now(),
-        confirmed_at = CASE WHEN NOT $2 AND (oidc_subject IS NOT NULL OR confirmed_at IS NOT NULL) THEN plumbline_now() ELSE confirmed_at END
+        confirmed_at = CASE WHEN NOT $2 AND (oidc_subject IS NOT NULL OR confirmed_at IS NOT NULL OR disabled_at = suspended_at)
+            THEN plumbline_now() ELSE confirmed_at END
     WHERE id = $1";
 
 pub(super) async fn set_disabled(tx: &Tx<'_>, id: UserId, disabled: bool) -> Result<(), DbError> {

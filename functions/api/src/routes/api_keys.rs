@@ -8,6 +8,7 @@ use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{ApiKeyId, WorkspaceId};
 use plumbline_core::identity::api_keys::{self, ApiKeyView, MintedKey, NewApiKey, Rotation};
+use plumbline_core::identity::users::sign_ons;
 use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
 use plumbline_core::platform::teams::managers::{self, KeyRights};
@@ -59,11 +60,14 @@ struct ShownKey {
     reads_setup: bool,
     /// Whether the key can list, export and verify the audit log, whatever its capability.
     reads_audit: bool,
+    /// Set in lists if the key does not work, because its owner is disabled or suspended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    is_owner_disabled: Option<bool>,
 }
 
 impl ShownKey {
     fn new(record: ApiKeyView, KeyRights { manages_access, reads_setup, reads_audit }: KeyRights) -> Self {
-        Self { record, manages_access, reads_setup, reads_audit }
+        Self { record, manages_access, reads_setup, reads_audit, is_owner_disabled: None }
     }
 }
 
@@ -121,9 +125,12 @@ async fn list_api_keys(
     let page = api_keys::service::list(&deps, &ctx, query.page(&deps)).await?;
     let ids = page.items.iter().map(|record| record.id.0).collect();
     let all = managers::rights_of_all(&deps.db.conn().await?, ids).await?;
+    let disabled =
+        sign_ons::list_disabled(&deps, page.items.iter().filter_map(|key| key.user_id).collect()).await?;
     Ok(Json(page.map(|record| {
         let rights = all.get(&record.id.0).copied().unwrap_or_default();
-        ShownKey::new(record, rights)
+        let is_owner_disabled = record.user_id.is_some_and(|owner| disabled.contains(&owner)).then_some(true);
+        ShownKey { is_owner_disabled, ..ShownKey::new(record, rights) }
     })))
 }
 

@@ -116,6 +116,9 @@ async fn the_keys_of_an_absent_user_stop_until_the_next_sign_on_unless_an_admin_
     sweep_after_days(&world, 2).await;
     assert!(is_suspended().await && !works(&world, &key).await);
     assert_eq!(world.entries("user.disable").await.len(), 1, "a superadmin with a password is exempt");
+    let (root, unit) = (world.plane.login(ADMIN_EMAIL).await, [("x-business-unit", "default")]);
+    let keys = world.plane.call_with("GET", "/api/v1/api-keys", root.as_str(), None, &unit).await.2;
+    assert_eq!(keys["items"][0]["is_owner_disabled"], true, "{keys}");
 
     world.sign_in().await;
     assert!(!is_suspended().await && works(&world, &key).await);
@@ -130,6 +133,29 @@ async fn the_keys_of_an_absent_user_stop_until_the_next_sign_on_unless_an_admin_
     world.as_admin("POST", &format!("{user}/disable")).await;
     assert!(!is_suspended().await);
     assert_eq!(Browser::default().sign_in(&world).await.error(), "oidc-account-disabled");
+}
+
+#[tokio::test]
+async fn a_user_who_never_signs_on_is_suspended_once_passwords_are_off() {
+    let world = start().await;
+    let (id, email) = world.plane.insert_user().await;
+    let is_suspended = async || world.as_admin("GET", &format!("users/{id}")).await["is_suspended"] == true;
+    world.set("auth.provider", json!("both")).await;
+    world.set("auth.suspend_after_days", json!(14)).await;
+    sweep_after_days(&world, 30).await;
+    assert!(!is_suspended().await);
+    assert!(world.as_admin("GET", "admin/checks").await.to_string().contains(&email));
+
+    world.set("auth.provider", json!("oidc")).await;
+    sweep_after_days(&world, 13).await;
+    assert!(!is_suspended().await, "the period starts when the user is first covered");
+    sweep_after_days(&world, 2).await;
+    assert!(is_suspended().await);
+    assert_eq!(world.entries("user.disable").await.len(), 1, "a superadmin with a password is exempt");
+
+    world.as_admin("POST", &format!("users/{id}/enable")).await;
+    sweep_after_days(&world, 13).await;
+    assert!(!is_suspended().await, "enabling starts the period again");
 }
 
 #[tokio::test]

@@ -96,6 +96,7 @@ function KeyStatus({ apiKey }: { apiKey: Key }): ReactNode {
         <Status icon="clock">Expired</Status>
       </NameCell>
     );
+  if (apiKey.is_owner_disabled) return <Status icon="blocked">Owner disabled</Status>;
   return (
     <NameCell
       note={
