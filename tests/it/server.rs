@@ -282,7 +282,15 @@ async fn a_server_starts_only_with_a_root_key_that_migrate_was_given() {
     assert!(settings.refusal().await.contains("is not the root key of this database"));
 
     set("CREDENTIAL_ENCRYPTION_KEY_PREVIOUS", ROOT_KEY);
-    terminate(settings.start(0).await).await;
+    let server = settings.start(0).await;
+    let session = Session::sign_in_at(&settings.url(0), ADMIN, PASSWORD).await;
+    session.post("variables", json!({ "key": "k", "value": "hunter2-hunter2", "is_secret": true })).await;
+    terminate(server).await;
+
+    settings.migrate("").await;
+    set("CREDENTIAL_ENCRYPTION_KEY", ROOT_KEY);
+    std::fs::remove_file(scratch.path().join("secrets/CREDENTIAL_ENCRYPTION_KEY_PREVIOUS")).unwrap();
+    assert!(settings.refusal().await.contains("stored values are encrypted with the root key"));
     cluster.stop().await.unwrap();
 }
 

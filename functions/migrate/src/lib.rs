@@ -19,7 +19,7 @@ use plumbline_runtime::RolePrefix;
 use serde::Serialize;
 
 #[doc(hidden)]
-pub use deployed_keys::has_other_root_keys;
+pub use deployed_keys::{has_other_root_keys, needed_root_keys};
 pub use deployment::{Deployment, deploy, deploy_from_environment};
 pub use roles::ROLES_PASSWORD;
 

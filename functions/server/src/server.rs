@@ -78,7 +78,7 @@ impl Server {
             !shared.limits.sweep_period.is_zero(),
             "PLUMBLINE_LIMIT_SWEEP_PERIOD is invalid: must not be 0"
         );
-        let callback = deps(Function::Callback)?;
+        let (callback, rekey_db) = (deps(Function::Callback)?, deps(Function::Reconciler)?.db);
         let timers = Timers {
             waker,
             workers_per_wake: 1,
@@ -89,7 +89,13 @@ impl Server {
             drain: DRAIN,
         };
         let router = router.layer(map_request_with_state(proxies, resolve_client));
-        Ok(Self { router, background, timers, callback, store_check: StoreCheck::new(environment, shared)? })
+        Ok(Self {
+            router,
+            background,
+            timers,
+            callback,
+            store_check: StoreCheck::new(environment, shared, rekey_db)?,
+        })
     }
 
     /// Serves until `stop` is cancelled, then lets requests and tasks finish. Executors keep running.

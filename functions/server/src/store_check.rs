@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail, ensure};
 use plumbline_core::Deps;
 use plumbline_core::orchestration::stored_objects;
 use plumbline_core::platform::db;
-use plumbline_migrate::has_other_root_keys;
+use plumbline_migrate::{has_other_root_keys, needed_root_keys};
 use plumbline_runtime::Environment;
 
 use crate::{copy, directory};
@@ -17,18 +17,20 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct StoreCheck {
     deps: Deps,
+    /// With the role that can read every encrypted column.
+    rekey_db: db::Db,
     /// `None` for a bucket.
     root: Option<PathBuf>,
     is_empty_allowed: bool,
 }
 
 impl StoreCheck {
-    pub(crate) fn new(environment: &Environment, deps: Deps) -> anyhow::Result<Self> {
+    pub(crate) fn new(environment: &Environment, deps: Deps, rekey_db: db::Db) -> anyhow::Result<Self> {
         let is_empty_allowed = environment.find(ALLOW_EMPTY).map_or(Ok(false), str::parse);
         let is_empty_allowed = is_empty_allowed
             .ok()
             .with_context(|| format!("{ALLOW_EMPTY} is invalid: must be true or false"))?;
-        Ok(Self { deps, root: directory::root(environment), is_empty_allowed })
+        Ok(Self { deps, rekey_db, root: directory::root(environment), is_empty_allowed })
     }
 
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
@@ -57,6 +59,14 @@ impl StoreCheck {
             !has_others,
             "CREDENTIAL_ENCRYPTION_KEY is not the root key of this database. Set the key that `migrate` was given, \
              or run `migrate` after a rotation"
+        );
+        let answer = tokio::time::timeout(TIMEOUT, needed_root_keys(&self.rekey_db, &key_ids)).await;
+        let Ok(Ok(needed)) = answer else { return Ok(false) };
+        ensure!(
+            needed.is_empty(),
+            "stored values are encrypted with the root key {}. Keep it in CREDENTIAL_ENCRYPTION_KEY_PREVIOUS until `plumb \
+             admin rekey` is done",
+            needed.join(", ")
         );
         Ok(true)
     }
