@@ -29,6 +29,7 @@ use crate::{archive, cli_config, external, git, spool, tools, touched};
 
 /// A step's summary has room for these.
 const TOUCHED_BYTES_MAX: usize = 3 << 10;
+const UNSAVED_INTERVAL: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// What an apply left behind, also when it fails.
 #[derive(Debug, Default)]
@@ -62,7 +63,10 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
     let summary = session
         .step(names::APPLY, async |log, report| {
             terraform::tell(&proxy, log);
-            let applied = apply(session, &terraform, &proxy, &tracked, log, left).await;
+            let applied = tokio::select! {
+                applied = apply(session, &terraform, &proxy, &tracked, log, left) => applied,
+                never = report_unsaved(session, &delivery) => never,
+            };
             report.summary = match &applied {
                 Ok(summary) => summary.clone(),
                 Err(_) => Some(summarise_touched(&left.touched)),
@@ -79,7 +83,28 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         .await;
     unless_fenced(shown)?;
     unless_fenced(Box::pin(tracked.settle(session)).await)?;
-    session.callback.tell(Method::POST, "apply/complete", &ApplyDone { summary }).await
+    let last =
+        delivery.last_delivered().map(|sha256| format!("?tfstate_sha256={sha256}")).unwrap_or_default();
+    session.callback.tell(Method::POST, &format!("apply/complete{last}"), &ApplyDone { summary }).await
+}
+
+/// Tells the server, for its alert, for as long as it does not accept a state.
+async fn report_unsaved(session: &Session, delivery: &Delivery) -> ! {
+    loop {
+        let waiting = delivery.oldest_unsettled();
+        tokio::time::sleep(UNSAVED_INTERVAL).await;
+        if waiting.is_some() && delivery.oldest_unsettled() == waiting {
+            let _ = session.callback.direct().tell_if_served(Method::POST, "apply/unsaved", &()).await;
+        }
+    }
+}
+
+/// Asks for permission to change things. From then on, the attempt is never repeated.
+pub(crate) async fn begin(session: &Session, begun: &ApplyBegun, left: &mut Left) -> Result<(), StepError> {
+    // The server may have recorded the start and then failed, but nothing has been changed.
+    let answer = session.callback.tell(Method::POST, "apply/begin", begun).await;
+    left.is_state_whole = answer.is_err();
+    answer
 }
 
 /// Everything is applied: a cancel that came too late, a hook that fails, or outputs that cannot be read do not undo it. The
@@ -159,12 +184,11 @@ async fn apply(
     left: &mut Left,
 ) -> Result<Option<Value>, StepError> {
     let reference = session.plan()?;
-    // From here on the attempt is never repeated.
     let begun = ApplyBegun {
         plan_sha256: reference.sha256,
         working_directory_sha256: reference.working_directory_sha256,
     };
-    session.callback.tell(Method::POST, "apply/begin", &begun).await?;
+    begin(session, &begun, left).await?;
     let plan = session.layout.given.join(PLAN_NAME).to_string_lossy().into_owned();
     let (news, told) = touched::start(session.callback.clone());
     let mut reader = ApplyLog::telling(news, Arc::clone(&session.secrets));

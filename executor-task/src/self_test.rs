@@ -6,9 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plumbline_formats::ids::RunId;
-use plumbline_formats::protocol::self_tests::{OBJECT, Probe, SelfTestBundle, SelfTestReport};
+use plumbline_formats::protocol::self_tests::{
+    OBJECT, OBJECT_REPEATS, Probe, SelfTestBundle, SelfTestReport,
+};
 use plumbline_formats::protocol::{Presigned, RunPhase};
 use plumbline_formats::text::truncate;
+use plumbline_policy::{Engine, Limits};
 use plumbline_state_proxy::{check_lock, transfers};
 use reqwest::Method;
 use tracing::Instrument as _;
@@ -17,6 +20,7 @@ use crate::apply::Left;
 use crate::callback::Callback;
 use crate::child::{Output, Program};
 use crate::error::StepError;
+use crate::gates::find_program_for;
 use crate::isolation::Isolation;
 use crate::log_redaction::Secrets;
 use crate::logs::Log;
@@ -32,6 +36,9 @@ const LOG_BYTES_MAX: u64 = 64 << 10;
 
 /// `$1` is a file name.
 const WRITE_FILE: &str = r#"echo test >"$1" && read -r line <"$1" && rm "$1" && [ "$line" = test ]"#;
+/// `$1` is a program.
+const PRINT_VERSION: &str =
+    r#"CKV_SKIP_PACKAGE_UPDATE_CHECK=true INFRACOST_SKIP_UPDATE_CHECK=true "$1" --version"#;
 /// `$1` is the run's user ID, and `$2` the supervisor's directory.
 const CHECK_USER: &str = r#"
 [ "$(id -u)" = "$1" ] || { echo "programs run as user $(id -u), not $1"; exit 1; }
@@ -83,11 +90,13 @@ async fn check_all(
         // No run would start, so there is no user whose access to /tmp could be checked.
         Err(error) => (None, Some(Probe::Failed(error.to_string()))),
     };
+    let object = OBJECT.repeat(if bundle.is_object_large { OBJECT_REPEATS } else { 1 });
     Ok(SelfTestReport {
         tmp,
         isolation,
         state_lock: probe(lock).await,
-        object_store: probe(round_trip(callback.http(), &bundle.object, &layout.ours)).await,
+        object_store: probe(round_trip(callback.http(), &bundle.object, &object, &layout.ours)).await,
+        gates: probe(user.start_gates(settings, &bundle.gate_programs)).await,
         downloads: probe(async { summarize(tools::check_downloads(settings).await) }).await,
     })
 }
@@ -125,6 +134,22 @@ impl RunUser<'_> {
         Ok(Probe::Passed("a run has its own user, who cannot read the supervisor's files".into()))
     }
 
+    async fn start_gates(&self, settings: &Settings, programs: &[String]) -> Result<Probe, String> {
+        for name in programs {
+            if name == "conftest" {
+                Engine::find(Limits::default()).map_err(|error| error.to_string())?;
+                continue;
+            }
+            let path = find_program_for(settings, self.isolation, name).map_err(|error| error.to_string())?;
+            let started = self.shell(PRINT_VERSION, &[path.into()]).await;
+            started.map_err(|error| format!("{name} does not start: {error}"))?;
+        }
+        Ok(Probe::Passed(match programs {
+            [] => "no enabled gate needs a program".into(),
+            _ => format!("an executor has {}", programs.join(", ")),
+        }))
+    }
+
     /// Fails with the script's output.
     async fn shell(&self, script: &str, arguments: &[OsString]) -> Result<(), String> {
         let program = Program {
@@ -147,15 +172,16 @@ impl RunUser<'_> {
 async fn round_trip(
     http: &reqwest::Client,
     requests: &Result<(Presigned, Presigned), String>,
+    object: &[u8],
     directory: &Path,
 ) -> Result<Probe, String> {
     let (put, get) = requests.as_ref().map_err(|error| format!("the server cannot sign a URL: {error}"))?;
     let (sent, received) = (directory.join("sent"), directory.join("received"));
-    std::fs::write(&sent, OBJECT).map_err(|error| format!("failed to create a file: {error}"))?;
-    let uploaded = transfers::put(http, put, &sent, OBJECT.len() as u64).await;
+    std::fs::write(&sent, object).map_err(|error| format!("failed to create a file: {error}"))?;
+    let uploaded = transfers::put(http, put, &sent, object.len() as u64).await;
     uploaded.map_err(|error| format!("the upload failed: {error}"))?;
     transfers::get(http, get, &received).await.map_err(|error| format!("the download failed: {error}"))?;
-    if std::fs::read(&received).map_err(|error| format!("failed to read a file: {error}"))? != OBJECT {
+    if std::fs::read(&received).map_err(|error| format!("failed to read a file: {error}"))? != object {
         return Err("the downloaded object differs from the uploaded one".into());
     }
     Ok(Probe::Passed("an executor can write an object and read it back through presigned URLs".into()))
@@ -220,7 +246,7 @@ mod tests {
         let both = |put, get| Ok((signed("PUT", put), signed("GET", get)));
 
         assert!(matches!(
-            round_trip(&http, &both("same", "same"), directory.path()).await,
+            round_trip(&http, &both("same", "same"), OBJECT, directory.path()).await,
             Ok(Probe::Passed(_))
         ));
         for (requests, expected) in [
@@ -229,7 +255,7 @@ mod tests {
             (both("same", "denied"), "the download failed: 127.0.0.1 returned 403"),
             (both("same", "other"), "differs"),
         ] {
-            let error = round_trip(&http, &requests, directory.path()).await.unwrap_err();
+            let error = round_trip(&http, &requests, OBJECT, directory.path()).await.unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
         server.abort();

@@ -15,6 +15,9 @@ tests:
       - { series: 'plumbline_rollout_state{service="web",state="paused"}', values: '1x90' }
       - { series: 'plumbline_rollout_state{service="web",state="halted"}', values: '0x90' }
       - { series: 'plumbline_instances_down{service="web"}', values: '0x90' }
+      - { series: 'plumbline_workspaces_blocked', values: '0x87 1x2' }
+      - { series: 'plumbline_states_quarantined', values: '0x87 1x2' }
+      - { series: 'plumbline_applies_unsaved', values: '0x87 1x2' }
       - { series: 'plumbline_unseen_clusters', values: '0x85 1x4' }
       - { series: 'plumbline_unknown_releases', values: '0x85 1x4' }
       - { series: 'plumbline_tasks_dead_lettered_total{kind="inventory_scan"}', values: '0x80 1x9' }
@@ -39,6 +42,9 @@ tests:
       - { series: 'plumbline_rollout_state{service="web",state="paused"}', values: '0x90' }
       - { series: 'plumbline_rollout_state{service="web",state="halted"}', values: '1x90' }
       - { series: 'plumbline_instances_down{service="web"}', values: '1x90' }
+      - { series: 'plumbline_workspaces_blocked', values: '1x90' }
+      - { series: 'plumbline_states_quarantined', values: '1x90' }
+      - { series: 'plumbline_applies_unsaved', values: '1x90' }
       - { series: 'plumbline_unseen_clusters', values: '1x90' }
       - { series: 'plumbline_unknown_releases', values: '1x90' }
       - { series: 'plumbline_inventory_scopes_stale', values: '1x90' }
@@ -54,6 +60,9 @@ tests:
           - { labels: '{alertname="PlumblineReconcilerSilent"}', value: 1 }
           - { labels: '{alertname="PlumblineSweepFailing"}', value: 1 }
           - { labels: '{alertname="PlumblinePoolOffline"}', value: 1 }
+          - { labels: '{alertname="PlumblineWorkspaceBlocked"}', value: 1 }
+          - { labels: '{alertname="PlumblineStateQuarantined"}', value: 1 }
+          - { labels: '{alertname="PlumblineStateUnsaved"}', value: 1 }
           - { labels: '{alertname="PlumblineRolloutHalted"}', value: 1 }
           - { labels: '{alertname="PlumblineInstancesDown"}', value: 1 }
           - { labels: '{alertname="PlumblineClusterUnseen"}', value: 1 }

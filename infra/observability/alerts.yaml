@@ -49,6 +49,27 @@ groups:
         annotations:
           summary: Runs of {{ $labels.business_unit }} have had no agent in the pool {{ $labels.pool }} for 10 minutes
           runbook: docs/operations/alerts.md#plumblinepooloffline
+      - alert: PlumblineWorkspaceBlocked
+        expr: plumbline_workspaces_blocked > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A workspace is blocked, and no apply can start in it
+          runbook: docs/operations/alerts.md#plumblineworkspaceblocked
+      - alert: PlumblineStateQuarantined
+        expr: plumbline_states_quarantined > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A quarantined state awaits a decision
+          runbook: docs/operations/alerts.md#plumblinestatequarantined
+      - alert: PlumblineStateUnsaved
+        expr: plumbline_applies_unsaved > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: An apply cannot save its state
+          runbook: docs/operations/alerts.md#plumblinestateunsaved
       - alert: PlumblineRolloutHalted
         expr: plumbline_rollout_state{state="halted"} == 1
         labels: { severity: warning }

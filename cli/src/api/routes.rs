@@ -407,6 +407,7 @@ routes! {
     APPROVE_RUN: 1 = Post "/api/v1/approvals/{run_id}/approve";
     REJECT_RUN: 1 = Post "/api/v1/approvals/{run_id}/reject";
 
+    LIST_CURRENT_STATES: 0 = Get "/api/v1/current-states";
     LIST_STATE_VERSIONS: 1 = Get "/api/v1/workspaces/{id}/state-versions";
     GET_STATE_VERSION: 1 = Get "/api/v1/state-versions/{id}";
     DOWNLOAD_STATE_VERSION: 1 = Get "/api/v1/state-versions/{id}/download";

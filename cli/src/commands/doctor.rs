@@ -82,7 +82,10 @@ pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outco
             checks.extend(installation::check(&app).await);
         }
         checks.extend(check_tools(&args.cache, is_local).await);
-    } else if let Some(app) = app.filter(|_| checks.iter().all(Check::is_acceptable)) {
+    } else if let Some(app) =
+        app.filter(|_| checks.iter().all(|one| one.is_acceptable() || one.name == "health"))
+    {
+        // The self-test finds out why a server is not ready.
         let Some(more) = Box::pin(deep::check(&app, &screen, args.profile.as_deref())).await else {
             return Ok(Outcome::Interrupted);
         };
@@ -144,7 +147,7 @@ async fn check_server(app: &App) -> Vec<Check> {
     let next = next.filter(|next| !next.is_empty()).unwrap_or_else(|| "Run `plumb login`.".into());
     vec![
         Check::new("server", Ok(app.server().to_string()), FAILED, ""),
-        Check::new("health", health, FAILED, "Check the server log and its database."),
+        Check::new("health", health, FAILED, "Check the server log, its database and its object store."),
         Check::new("version", version, "warning", "Install the plumb version that matches the server."),
         Check::new("sign-in", login.map(|_| "valid".to_owned()), FAILED, &next),
     ]

@@ -1,5 +1,6 @@
 //! Terraform state.
 
+pub(crate) mod exports;
 pub(crate) mod pulls;
 mod push;
 
@@ -7,6 +8,7 @@ use std::path::PathBuf;
 
 use chrono::Utc;
 use clap::Subcommand;
+use plumbline_core::formats::text::shell_word;
 use uuid::Uuid;
 
 use super::{resources, state_locks, workspaces};
@@ -163,6 +165,7 @@ async fn pull(app: &App, workspace: &str, version: Option<Uuid>, output: PathBuf
         Some(version) => version.to_string(),
         None => {
             let workspace_id = workspaces::find_id(app, workspace).await?;
+            warn_of_quarantine(app, &workspace_id, workspace).await;
             let current = find_current(app, &workspace_id).await?;
             current.ok_or_else(|| anyhow::anyhow!("workspace {workspace} has no state yet"))?.id
         }
@@ -172,6 +175,25 @@ async fn pull(app: &App, workspace: &str, version: Option<Uuid>, output: PathBuf
     app.screen
         .note(&format!("Downloaded version {id} ({}).", bytes(i64::try_from(size).unwrap_or(i64::MAX))));
     Ok(Outcome::Done)
+}
+
+/// A quarantined state, with a field that the released view lacks.
+#[derive(serde::Deserialize)]
+struct Quarantined {
+    #[serde(flatten)]
+    state: QuarantinedState,
+    resolution: Option<String>,
+}
+
+/// Warns if a quarantined state awaits a decision.
+pub(super) async fn warn_of_quarantine(app: &App, workspace_id: &str, name: &str) {
+    let call = app.client.call(routes::LIST_QUARANTINED_STATES, [workspace_id]);
+    if let Ok(Some(_)) = call.find(|one: &Quarantined| one.resolution.is_none()).await {
+        app.screen.warn(&format!(
+            "A quarantined state may have resources that the current state lacks. See: plumb state quarantine list {}",
+            shell_word(name)
+        ));
+    }
 }
 
 /// The newest version; `None` before the first write.
@@ -207,12 +229,21 @@ pub(crate) async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow:
             let id = workspaces::find_id(app, &workspace).await?;
             let states = app.client.call(routes::LIST_QUARANTINED_STATES, [&id]).send().await?;
             app.look_up(&states, &["run_id"]).await;
-            let table = Table::new(&["ID", "SERIAL", "SIZE", "WHEN", "RUN", "REASON"]).shrinking("REASON");
-            app.table(&states, table, "No quarantined states.", |state: QuarantinedState| {
+            let table = Table::new(&["ID", "SERIAL", "SIZE", "WHEN", "RUN", "REASON", "DECISION"])
+                .shrinking("REASON");
+            app.table(&states, table, "No quarantined states.", |Quarantined { state, resolution }| {
                 let serial = state.serial.map(|serial| serial.to_string()).unwrap_or_default();
                 let when = ago(state.created_at, Utc::now());
                 let run = state.run_id.unwrap_or_default();
-                [state.id, serial, bytes(state.size_bytes), when, run, state.reason]
+                [
+                    state.id,
+                    serial,
+                    bytes(state.size_bytes),
+                    when,
+                    run,
+                    state.reason,
+                    resolution.unwrap_or_else(|| "none".into()),
+                ]
             })
         }
         QuarantineCommand::Promote { quarantined } => {

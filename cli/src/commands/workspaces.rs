@@ -446,6 +446,9 @@ async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result
         several => format!(" and its approval rules {}", several.join(", ")),
     };
     app.screen.note(&file_retention(app).await);
+    if force {
+        crate::commands::tfstates::warn_of_quarantine(app, &workspace.id, &workspace.name).await;
+    }
     let question = format!(
         "Delete workspace {} ({}, {}){and_rules}?",
         workspace.name, workspace.environment, workspace.tf_working_dir

@@ -130,6 +130,9 @@ enum Workspace {
 enum State {
     #[command(subcommand)]
     Quarantine(Extended<tfstates::QuarantineCommand, tfstates::pulls::PullCommand>),
+    /// Download every state of a business unit, with the steps to continue without Plumbline.
+    #[command(after_help = tfstates::exports::HELP)]
+    Export(tfstates::exports::ExportArgs),
     /// Download the last state of a deleted workspace, until retention removes it (admin only).
     PullDeleted(tfstates::pulls::DeletedArgs),
     /// Show who holds a workspace's state lock.
@@ -239,6 +242,7 @@ impl Command {
             Self::State(Added(State::Quarantine(Added(command)))) => {
                 tfstates::pulls::quarantined(app, command).await
             }
+            Self::State(Added(State::Export(args))) => tfstates::exports::run(app, args).await,
             Self::State(Added(State::PullDeleted(args))) => tfstates::pulls::deleted(app, args).await,
             Self::State(Added(State::ShowLock { workspace })) => {
                 state_locks::run(app, state_locks::LockCommand::Show { workspace }).await

@@ -28,9 +28,19 @@ pub mod estate;
 #[doc(hidden)]
 pub mod exceptions;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod failovers;
+#[cfg(feature = "store")]
+mod failovers_store;
+#[cfg(feature = "store")]
 pub mod leases;
 #[cfg(feature = "store")]
 pub mod overviews;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod readiness;
+#[cfg(feature = "store")]
+mod readiness_store;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod remote_requests;

@@ -9,16 +9,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
 
-use super::dispatch;
 use super::restores_store::{self as store, Named};
+use super::{dispatch, failovers, failovers_store};
 use crate::Deps;
 use crate::delivery::runs::{self, RunError};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
-use crate::platform::access::{Ctx, Permission};
+use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::audit::{self, Action, CheckpointRange};
 use crate::platform::db::DbError;
 use crate::platform::tasks::{self, FinishedOutcome, TaskError, TaskKind, holds};
-use crate::state_backend::tfstates::service::{HeadCheck, StrayFile, check_head, quarantine_stray, recheck};
+use crate::state_backend::tfstates::service::{
+    HeadCheck, StrayFile, check_head, quarantine_stray, recheck, written_at,
+};
 use crate::targets::workspaces;
 
 /// Tasks, runs or workspaces per request. The states of a page are checked concurrently.
@@ -108,10 +110,10 @@ pub async fn advance(deps: &Deps, ctx: &Ctx, at: RestorePosition) -> Result<Rest
         RestoreStep::Executors => (None, Some(RestoreStep::Tasks)),
         RestoreStep::Tasks => {
             let page = store::list_tasks(&deps.db.conn().await?, after, PAGE_ROWS).await?;
-            for (id, kind, subject) in &page {
-                findings.extend(Box::pin(end_task(deps, *id, *kind, *subject)).await?);
+            for task in &page {
+                findings.extend(Box::pin(end_task(deps, *task, MAY_HAVE_RUN)).await?);
             }
-            (page.last().map(|task| task.0), Some(RestoreStep::Runs))
+            (page.last().copied(), Some(RestoreStep::Runs))
         }
         RestoreStep::Runs => {
             let page = store::list_changing_runs(&deps.db.conn().await?, after, PAGE_ROWS).await?;
@@ -124,7 +126,7 @@ pub async fn advance(deps: &Deps, ctx: &Ctx, at: RestorePosition) -> Result<Rest
             let page = store::list_workspaces(&deps.db.conn().await?, after, PAGE_ROWS).await?;
             let mut checks = Vec::new();
             for workspace in &page {
-                checks.push(Box::pin(check_state(deps, ctx, workspace)));
+                checks.push(Box::pin(check_workspace(deps, ctx, workspace)));
             }
             for found in futures::future::join_all(checks).await {
                 findings.extend(found?);
@@ -172,14 +174,14 @@ async fn lost_checkpoints(deps: &Deps) -> Vec<CheckpointRange> {
 }
 
 /// Makes a task that changes infrastructure a dead letter, and queues any other running attempt again.
-async fn end_task(
+pub(super) async fn end_task(
     deps: &Deps,
     id: Uuid,
-    kind: TaskKind,
-    subject: Uuid,
+    reason: &str,
 ) -> Result<Option<RestoreFinding>, TaskError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
+    let Some((kind, subject)) = store::find_subject(&tx, id).await? else { return Ok(None) };
     dispatch::lock_subject(&tx, kind, subject).await?;
     let Some(locked) = store::lock_task(&tx, id).await? else { return Ok(None) };
     let task = &locked.task;
@@ -192,12 +194,12 @@ async fn end_task(
         return Ok(None);
     }
     if locked.is_running {
-        tasks::service::finish(&tx, task.lease, FinishedOutcome::Dead, Some(MAY_HAVE_RUN), None).await?;
+        tasks::service::finish(&tx, task.lease, FinishedOutcome::Dead, Some(reason), None).await?;
     } else {
-        store::dead_letter_queued(&tx, id, MAY_HAVE_RUN).await?;
+        store::dead_letter_queued(&tx, id, reason).await?;
     }
     let found = if kind == TaskKind::RunApply {
-        let blocked = runs::tasks::block_unless_begun(&tx, RunId(subject), MAY_HAVE_RUN).await;
+        let blocked = runs::tasks::block_unless_begun(&tx, RunId(subject), reason).await;
         blocked.map_err(RunError::into_db)?;
         let workspace = store::find_workspace_of_run(&tx, RunId(subject)).await?;
         workspace.map(|it| finding(RestoreFindingKind::ApplyLost, &it, format!("run {subject}")))
@@ -205,7 +207,7 @@ async fn end_task(
         let instance = store::find_instance(&tx, subject).await?;
         instance.map(|it| finding(RestoreFindingKind::InstanceOperationLost, &it, kind.as_str().to_owned()))
     };
-    dispatch::dead_lettered(&tx, deps.ids, task, MAY_HAVE_RUN).await?;
+    dispatch::dead_lettered(&tx, deps.ids, task, reason).await?;
     tx.commit().await?;
     Ok(found)
 }
@@ -221,6 +223,30 @@ async fn cancel_run(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Option<RestoreF
     let workspace = store::find_workspace_of_run(&tx, id).await?;
     tx.commit().await?;
     Ok(workspace.map(|it| finding(RestoreFindingKind::RunCancelled, &it, format!("run {id}"))))
+}
+
+async fn check_workspace(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace: &Named,
+) -> Result<Option<RestoreFinding>, DbError> {
+    let known = failovers_store::find(&deps.db.conn().await?, WorkspaceId(workspace.id), None).await?;
+    let Some(known) = known else { return Ok(None) };
+    let lost = tokio::time::timeout(STORE_TIMEOUT, failovers::find_lost_apply(deps, &known));
+    let (found, lost) = tokio::join!(Box::pin(check_state(deps, ctx, workspace)), lost);
+    // If the marker cannot be read, the next apply compares it.
+    let Ok(Ok(Some(lost))) = lost else { return found };
+    let found = found?;
+    // A release's next plan reads its cluster, and this recovery has ended the earlier plans.
+    if known.is_helm {
+        failovers_store::set_reported(&deps.db.conn().await?, known.id, Some(lost.number), None).await?;
+        return Ok(found);
+    }
+    let detail = format!("run {}", lost.run_id);
+    let reason = format!("{PAUSE_REASON}, and {detail} has begun to apply since");
+    let place = (workspace.business_unit_id, known.id);
+    let is_new = block(deps, ctx.actor.clone(), place, &reason, (None, Some(lost.number))).await?;
+    Ok(if is_new { Some(finding(RestoreFindingKind::ApplyLost, workspace, detail)) } else { found })
 }
 
 async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option<RestoreFinding>, DbError> {
@@ -250,7 +276,7 @@ async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option
         ),
     };
     let reason = format!("{PAUSE_REASON}, and {detail}");
-    block(deps, ctx, workspace.business_unit_id, id, &reason, &key).await?;
+    block(deps, ctx.actor.clone(), (workspace.business_unit_id, id), &reason, (Some(&key), None)).await?;
     if kind == RestoreFindingKind::StateMoved
         && let Err(why) = quarantine_stray(deps, id, StrayFile::Restored(&key)).await
     {
@@ -259,26 +285,29 @@ async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option
     Ok(Some(finding(kind, workspace, detail)))
 }
 
-async fn block(
+/// Blocks a workspace for a newer or missing state, or for the apply with this number. Returns whether it was not blocked.
+pub(super) async fn block(
     deps: &Deps,
-    ctx: &Ctx,
-    unit: BusinessUnitId,
-    id: WorkspaceId,
+    actor: Actor,
+    (unit, id): (BusinessUnitId, WorkspaceId),
     reason: &str,
-    state_key: &str,
-) -> Result<(), DbError> {
+    (state_key, apply): (Option<&str>, Option<i64>),
+) -> Result<bool, DbError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     // Also if a lost apply has already blocked the workspace.
-    store::set_newer_state(&tx, id, Some(state_key)).await?;
-    if workspaces::service::block_without_run(&tx, id, reason).await? {
+    failovers_store::set_reported(&tx, id, apply, state_key.and_then(written_at)).await?;
+    if state_key.is_some() {
+        store::set_newer_state(&tx, id, state_key).await?;
+    }
+    let is_new = workspaces::service::block_without_run(&tx, id, reason).await?;
+    if is_new {
         let details = json!({ "reason": reason });
-        let actor = ctx.actor.clone();
         let entry = audit::Entry::new(Some(unit), actor, Action::WorkspaceBlock, "workspace", id, details)
             .in_workspace(id);
         audit::service::record(&tx, &entry).await?;
     }
-    tx.commit().await
+    tx.commit().await.map(|()| is_new)
 }
 
 fn finding(kind: RestoreFindingKind, of: &Named, detail: String) -> RestoreFinding {

@@ -45,22 +45,24 @@ pub(super) async fn raise_epoch(tx: &Tx<'_>) -> Result<(), DbError> {
 }
 
 const LIST_TASKS: &str = "
-    SELECT id, kind, subject_id FROM tasks
+    SELECT id FROM tasks
     WHERE id > $1 AND (kind = ANY ($2) OR (class <> 'short' AND status = 'running'))
     ORDER BY id LIMIT $3";
 
-/// ID, kind and subject of the tasks that an executor holds or that change infrastructure.
-pub(super) async fn list_tasks(
+/// The tasks that an executor holds or that change infrastructure.
+pub(super) async fn list_tasks(query: &impl Query, after: Uuid, limit: i64) -> Result<Vec<Uuid>, DbError> {
+    let rows = query.query(LIST_TASKS, &[&after, &holds::changing_kinds(), &limit]).await?;
+    Ok(rows.iter().map(|row| row.get(0)).collect())
+}
+
+const FIND_SUBJECT: &str = "SELECT kind, subject_id FROM tasks WHERE id = $1";
+
+pub(super) async fn find_subject(
     query: &impl Query,
-    after: Uuid,
-    limit: i64,
-) -> Result<Vec<(Uuid, TaskKind, Uuid)>, DbError> {
-    let kinds = holds::changing_kinds();
-    let mut tasks = Vec::new();
-    for row in query.query(LIST_TASKS, &[&after, &kinds, &limit]).await? {
-        tasks.push((row.get("id"), word(&row, "kind", TaskKind::parse)?, row.get("subject_id")));
-    }
-    Ok(tasks)
+    task: Uuid,
+) -> Result<Option<(TaskKind, Uuid)>, DbError> {
+    let Some(row) = query.query_opt(FIND_SUBJECT, &[&task]).await? else { return Ok(None) };
+    Ok(Some((word(&row, "kind", TaskKind::parse)?, row.get("subject_id"))))
 }
 
 /// A queued or running task.

@@ -19,7 +19,7 @@ use crate::targets::workspaces::{self, WorkspaceError};
 pub enum UnblockError {
     /// The object key of the newer state.
     #[error(
-        "the database was restored, and no state version matches the newer state {0}; promote its copy in `plumb \
+        "the database has gone back in time, and no state version matches the newer state {0}; promote its copy in `plumb \
          state quarantine list`, or push that file, or the next apply may create its resources a second time"
     )]
     NewerState(String),

@@ -195,12 +195,21 @@ fn assess(session: &Session, gate: GateKind, mut findings: Vec<Finding>) -> Vec<
 
 /// A program that the executor brings along, found where tools are looked for.
 fn find_program(session: &Session, name: &str) -> Result<PathBuf, StepError> {
+    find_program_for(&session.settings, session.isolation, name)
+}
+
+/// Where a gate finds its program.
+pub(crate) fn find_program_for(
+    settings: &crate::settings::Settings,
+    isolation: crate::isolation::Isolation,
+    name: &str,
+) -> Result<PathBuf, StepError> {
     let on_path = std::env::var_os("PATH").unwrap_or_default();
-    let directories = session.settings.tool_dirs.iter().cloned().chain(std::env::split_paths(&on_path));
+    let directories = settings.tool_dirs.iter().cloned().chain(std::env::split_paths(&on_path));
     let found = directories.map(|directory| directory.join(name)).find(|path| path.is_file());
     let found =
         found.ok_or_else(|| StepError::Permanent(format!("{name} is not installed in this executor")))?;
-    let is_reachable = |path: &Path| session.isolation.uid().is_none() || reachable_by_others(path);
+    let is_reachable = |path: &Path| isolation.uid().is_none() || reachable_by_others(path);
     match found.canonicalize() {
         Ok(path) if is_reachable(&found) && is_reachable(&path) => Ok(found),
         Ok(_) => Err(StepError::Permanent(format!(

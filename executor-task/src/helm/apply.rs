@@ -149,9 +149,8 @@ async fn apply(
     {
         return Err(stale(log, &format!("{why}; nothing was changed")));
     }
-    // From here on the attempt is never repeated.
     let begun = ApplyBegun { plan_sha256: reference.sha256, working_directory_sha256: None };
-    client.session.callback.tell(Method::POST, "apply/begin", &begun).await?;
+    crate::apply::begin(client.session, &begun, left).await?;
     // The release says itself how far it came, also if its `helm` is killed.
     left.is_state_whole = true;
     Box::pin(own_namespace::ensure(client, &mut compared, log)).await?;

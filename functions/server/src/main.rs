@@ -131,7 +131,10 @@ async fn check_health() -> anyhow::Result<()> {
         SocketAddr::V6(_) => address.set_ip(Ipv6Addr::LOCALHOST.into()),
     }
     let http = plumbline_http::builder().no_proxy().timeout(HEALTH_TIMEOUT).build()?;
-    http.get(format!("http://{address}/api/v1/health/ready")).send().await?.error_for_status()?;
+    http.get(format!("http://{address}/api/v1/health/ready?object_store=false"))
+        .send()
+        .await?
+        .error_for_status()?;
     Ok(())
 }
 

@@ -36,6 +36,10 @@ impl BlobStore for ServedStore {
         self.store.objects.put(key, bytes, content_type).await
     }
 
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.store.objects.replace(key, bytes, content_type).await
+    }
+
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
         self.store.objects.get(key).await
     }

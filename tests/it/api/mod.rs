@@ -19,6 +19,7 @@ pub(crate) mod connected;
 mod download_links;
 mod estate;
 mod etags;
+mod failovers;
 mod forge_identities;
 mod git_credentials;
 pub(crate) mod git_rows;

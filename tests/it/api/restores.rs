@@ -13,13 +13,13 @@ use serde_json::{Value, json};
 
 use super::maintenance::world;
 
-async fn back_up(plane: &TestPlane) {
+pub(super) async fn back_up(plane: &TestPlane) {
     let conn = plane.db().conn().await.unwrap();
     conn.batch(include_str!("restores.sql")).await.unwrap();
     conn.batch("CALL backup.take()").await.unwrap();
 }
 
-async fn restore(plane: &TestPlane) {
+pub(super) async fn restore(plane: &TestPlane) {
     plane.db().conn().await.unwrap().batch("CALL backup.restore()").await.unwrap();
 }
 

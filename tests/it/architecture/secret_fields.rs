@@ -266,6 +266,8 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
                 token: planted(),
                 lease: inventory_bundle().lease,
                 object: Err(planted()),
+                is_object_large: true,
+                gate_programs: Vec::new(),
             }),
         ),
         ("TradeRequest", Box::new(trade)),

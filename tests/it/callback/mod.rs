@@ -56,6 +56,7 @@ const ROUTES: &[Route] = &[
     route("POST", "/release", json_with(&[], &[])),
     route("POST", "/plan-keys", Takes::Nothing),
     route("POST", "/secrets/shared", Takes::Nothing),
+    route("POST", "/apply/unsaved", Takes::Nothing),
     route("POST", "/secrets/deployed", json_with(&[], &[])),
     route("POST", "/secrets/outputs", json_with(&[], &[])),
     route("POST", "/adopted-outputs", json_with(&[], &[])),

@@ -166,10 +166,10 @@ async fn what_a_lost_apply_left_is_listed_with_commands_to_copy() {
         ran.stdout.ends_with("To import the resources that exist:\nterraform import 'x_y.a' 'i-1'\n"),
         "{ran:?}"
     );
-    assert!(ran.stdout.contains("x_y.b") && ran.stdout.contains("unknown; check if it exists"), "{ran:?}");
+    assert!(ran.stdout.contains("x_y.b") && ran.stdout.contains("unknown; it may exist"), "{ran:?}");
 
     let ran = plumb.run(&["run", "unrecorded", ID]).await;
-    assert!(ran.stderr.contains("reported creating are in the state"), "{ran:?}");
+    assert!(ran.stderr.contains("may have created are in the state"), "{ran:?}");
 }
 
 #[tokio::test]

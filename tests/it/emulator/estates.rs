@@ -5,6 +5,7 @@ mod approved;
 pub(crate) mod buckets;
 mod checkouts;
 mod commands;
+mod exports;
 mod external;
 mod failures;
 mod first_plans;

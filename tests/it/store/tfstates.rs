@@ -184,6 +184,34 @@ async fn a_write_under_a_lost_lock_is_quarantined_and_can_be_promoted() {
 }
 
 #[tokio::test]
+async fn a_higher_serial_is_promoted_only_if_it_continues_the_current_state_or_keeps_its_resources() {
+    let renamed = |serial| state(serial, "l", "a").replace(r#""one""#, r#""database""#);
+    let replaced = state(2, "l", "a").replace(r#""id":"x""#, r#""id":"y""#);
+    for (other_write, own, expected) in [
+        (Some(renamed(2)), state(5, "l", "late"), StatusCode::CONFLICT),
+        (Some(replaced), state(5, "l", "late"), StatusCode::CONFLICT),
+        (Some(state(2, "l", "b")), state(5, "l", "late"), StatusCode::OK),
+        // Its own writer has destroyed the resource.
+        (None, renamed(5), StatusCode::OK),
+    ] {
+        let backend = Backend::start().await;
+        backend.write(None, &state(1, "l", "a")).await;
+        backend.lock("lost").await;
+        backend.send_as(&backend.token, "UNLOCK", &backend.path(), "").await;
+        if let Some(other) = &other_write {
+            assert_eq!(backend.write(None, other).await.0, StatusCode::OK);
+        }
+        backend.write(Some("lost"), &own).await;
+
+        let id = backend.quarantined().await[0]["id"].take();
+        let (status, answer) =
+            backend.api("POST", &format!("quarantined-states/{}/promote", id.as_str().unwrap())).await;
+
+        assert_eq!(status, expected, "{other_write:?}: {answer}");
+    }
+}
+
+#[tokio::test]
 async fn a_quarantined_state_can_be_discarded_once() {
     let backend = Backend::start().await;
     backend.write(Some("never-held"), &state(1, "l", "a")).await;

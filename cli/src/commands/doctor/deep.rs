@@ -15,6 +15,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const USER_LOCK: &str = "user-lock";
 const GATEWAY: &str = "Check that the gateway or proxy in front of the server forwards POST requests below \
                        /api/v1/state unchanged, and the status 423.";
+const BODY_LIMIT: &str =
+    "Remove the body limit of the proxy in front of the server. For nginx, set `client_max_body_size 0`.";
 
 #[derive(Deserialize)]
 struct Current {
@@ -61,7 +63,10 @@ async fn follow(app: &App, screen: &Screen, mut test: SelfTest) -> anyhow::Resul
         test = same.context("another admin deleted or replaced the self-test")?;
     }
     let user_lock = check_user_lock(app, &test).await;
-    test.checks.push(user_lock);
+    let upstream = StateUpstream::new(app.client.clone(), &test.workspace_id);
+    let body = plumbline_state_proxy::check_body_size(&upstream).await.map_err(anyhow::Error::msg);
+    let body = body.map(|()| "a large request reaches the server".to_owned());
+    test.checks.extend([user_lock, Check::new("body-size", body, FAILED, BODY_LIMIT)]);
     Ok(test.checks)
 }
 

@@ -142,11 +142,10 @@ pub(super) fn artifacts(screen: &Screen, artifacts: Vec<Artifact>) -> anyhow::Re
 pub(super) fn unrecorded(screen: &Screen, found: Unrecorded) -> anyhow::Result<()> {
     let mut table = Table::new(&["ADDRESS", "ID"]);
     for resource in &found.items {
-        let id = resource.resource_id.clone().unwrap_or_else(|| "unknown; check if it exists".into());
+        let id = resource.resource_id.clone().unwrap_or_else(|| "unknown; it may exist".into());
         table.row([resource.address.clone(), id]);
     }
-    let none = "All resources that this run reported creating are in the state. A crash or a restore can lose \
-                reports, so this does not prove that it created no others.";
+    let none = "All resources that this run may have created are in the state.";
     table.print(screen, none, None)?;
     if !found.is_state_readable {
         screen.tell("The current state cannot be read, so all resources that the run created are listed.");

@@ -181,6 +181,11 @@ impl BlobStore for S3Store {
         }
     }
 
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        let write = self.write(&self.prefix.full(key)?, Sha256Digest::of(&bytes), content_type);
+        write.body(ByteStream::from(bytes)).send().await.map(drop).map_err(|error| self.error(key, &error))
+    }
+
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
         self.read(key, None).await
     }

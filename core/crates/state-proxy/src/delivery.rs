@@ -47,6 +47,8 @@ struct Progress {
     open: BTreeSet<u64>,
     /// The first refusal: what terraform believes to be stored is not.
     refused: Option<String>,
+    /// The last body that the control plane has accepted.
+    delivered: Option<Sha256Digest>,
 }
 
 type BeforeSend = Box<dyn Fn(PathBuf, Sha256Digest) -> BoxFuture<'static, ()> + Send + Sync>;
@@ -112,6 +114,18 @@ impl Delivery {
     /// Calls `action` with each new reason why a body must be sent again. Only the first action is kept.
     pub(crate) fn on_retry(&self, action: impl Fn(&str) + Send + Sync + 'static) {
         self.shared.on_retry.get_or_init(|| Box::new(action));
+    }
+
+    /// The digest of the last body that the control plane has accepted.
+    #[doc(hidden)]
+    pub fn last_delivered(&self) -> Option<Sha256Digest> {
+        self.shared.progress.borrow().delivered
+    }
+
+    /// The number of the oldest write that is not settled.
+    #[doc(hidden)]
+    pub fn oldest_unsettled(&self) -> Option<u64> {
+        self.shared.progress.borrow().open.first().copied()
     }
 
     /// A fresh file for a body. Nothing counts as settled until it is delivered or dropped.
@@ -267,6 +281,7 @@ async fn send_all(delivery: Delivery) {
         }
         delivery.shared.progress.send_modify(|progress| {
             progress.open.retain(|number| *number != next.number && !next.replaces.contains(number));
+            progress.delivered = result.is_ok().then_some(next.digests.sha256).or(progress.delivered);
             // A later accepted body holds everything that a refused one held.
             progress.refused = result.as_ref().err().map(ToString::to_string);
         });

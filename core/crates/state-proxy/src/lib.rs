@@ -10,6 +10,7 @@
 //! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod adopting;
+mod body_check;
 mod delivery;
 mod digests;
 mod facts;
@@ -25,10 +26,12 @@ pub mod transfers;
 mod upstream;
 
 pub use adopting::adopt_file;
+#[doc(hidden)]
+#[doc(hidden)]
+pub use body_check::check_body_size;
 pub use delivery::Delivery;
 pub use digests::{Digests, digests};
 pub use facts::{StateFileFacts, check_file};
-#[doc(hidden)]
 pub use lock_check::check_lock;
 pub use locks::{give_lock_back, has_unlock_route, take_lock};
 #[doc(hidden)]

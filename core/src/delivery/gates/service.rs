@@ -49,6 +49,23 @@ pub async fn modes(query: &impl Query, unit: BusinessUnitId, limits: &Limits) ->
     Ok(modes_of(|setting| values.text_or_default(setting, limits)))
 }
 
+/// The programs that the gates of any business unit start.
+pub(crate) async fn programs(query: &impl Query, limits: &Limits) -> Result<Vec<String>, DbError> {
+    let mut programs = std::collections::BTreeSet::new();
+    for unit in crate::platform::business_units::service::list_active(query).await? {
+        let modes = modes(query, unit, limits).await?;
+        let key = &registry::INFRACOST_API_KEY;
+        let has_key = config::service::of_unit(query, unit, &[key]).await?.is_set(key);
+        let used = [
+            ("checkov", modes.scan != GateMode::Off),
+            ("conftest", modes.policy != GateMode::Off),
+            ("infracost", has_key),
+        ];
+        programs.extend(used.into_iter().filter(|(_, is_used)| *is_used).map(|(name, _)| name.to_owned()));
+    }
+    Ok(Vec::from_iter(programs))
+}
+
 /// The business unit's current options for scans of trusted code.
 pub(crate) async fn scan_options(query: &impl Query, unit: BusinessUnitId) -> Result<ScanOptions, DbError> {
     let (block_on, order) = (&registry::CHECKOV_BLOCK_ON, &registry::CHECKOV_ORDER);

@@ -8,9 +8,10 @@ use super::service::hash;
 use super::store::{self, Ticket};
 use super::{ExecutorCaller, ExecutorError, self_tests_store, trade};
 use crate::Deps;
-use crate::formats::digest::Sha256Digest;
+use crate::delivery::gates;
+use crate::formats::digest::Sha256Hasher;
 use crate::formats::protocol::Presigned;
-use crate::formats::protocol::self_tests::{OBJECT, SelfTestBundle, SelfTestReport};
+use crate::formats::protocol::self_tests::{OBJECT, OBJECT_REPEATS, SelfTestBundle, SelfTestReport};
 use crate::platform::db::Tx;
 use crate::platform::ports::{BlobError, UploadTerms};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome, TaskError};
@@ -45,6 +46,7 @@ pub(super) async fn issue(
     deps: &Deps,
     (ticket, nonce): (&Ticket, &str),
     task: &ClaimedTask,
+    is_object_large: bool,
 ) -> Result<SelfTestBundle, ExecutorError> {
     if !self_tests_store::is_open(&tx, task.subject_id).await? {
         let why = "the self-test was deleted or reached its time limit";
@@ -55,15 +57,18 @@ pub(super) async fn issue(
     let (token, lease) = trade::redeem_without_run(&tx, deps, ticket, nonce, WALL_CLOCK).await?;
     // Below `runs/`, so that the permissions of artifacts are the ones checked.
     let key = format!("runs/{}/{}/{}/self_test", task.business_unit_id, task.subject_id, task.lease.token);
+    let (repeats, mut hasher) = (if is_object_large { OBJECT_REPEATS } else { 1 }, Sha256Hasher::default());
+    (0..repeats).for_each(|_| hasher.update(OBJECT));
     let terms = UploadTerms {
-        size_bytes: OBJECT.len() as u64,
-        sha256: Sha256Digest::of(OBJECT),
+        size_bytes: (OBJECT.len() * repeats) as u64,
+        sha256: hasher.finish(),
         content_type: "text/plain".into(),
     };
     self_tests_store::insert_blob(&tx, deps.ids.mint(), task.business_unit_id, &key, &terms).await?;
+    let gate_programs = gates::service::programs(&tx, &deps.limits).await?;
     tx.commit().await?;
     let object = presign(deps, &key, &terms).await.map_err(|error| error.to_string());
-    Ok(SelfTestBundle { token, lease, object })
+    Ok(SelfTestBundle { token, lease, object, is_object_large, gate_programs })
 }
 
 async fn presign(deps: &Deps, key: &str, terms: &UploadTerms) -> Result<(Presigned, Presigned), BlobError> {

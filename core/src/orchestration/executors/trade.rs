@@ -74,7 +74,8 @@ pub async fn redeem(
         return Err(ExecutorError::TicketVoid);
     }
     if task.job() == Job::SelfTest {
-        let bundle = super::self_tests::issue(tx, deps, (&ticket, &request.nonce), &task).await?;
+        let is_large = capabilities::require(reported, &[capabilities::LARGE_SELF_TEST]).is_ok();
+        let bundle = super::self_tests::issue(tx, deps, (&ticket, &request.nonce), &task, is_large).await?;
         return Ok(Traded::SelfTest(Box::new(bundle)));
     }
     let unissued = match issue(&tx, deps, &ticket, task, request).await {

@@ -3,6 +3,8 @@
 pub(super) const PAUSED: &str = "Run `plumb admin resume`.";
 pub(super) const BUSY: &str = "Retry when `plumb admin status` shows fewer executors, or raise \
     PLUMBLINE_LIMIT_EXECUTORS_MAX and PLUMBLINE_LIMIT_UNIT_EXECUTORS_MAX.";
+pub(super) const GATES: &str = "Install the program in the executor's image, or on the server's PATH if runs are its processes. \
+    Or turn the gate off with `plumb integration set`.";
 /// No launcher is known before a worker has claimed the task.
 pub(super) const NO_WORKER: &str = "On AWS, check the log and the queue trigger of the `worker` function. On Compose \
     and Kubernetes, check the log of the server, which runs the worker.";
@@ -69,5 +71,5 @@ const LOCAL: Remedies = Remedies {
     isolation: "Start the server as root with all capabilities, or as another user.",
     downloads: "Check this machine's network and HTTPS_PROXY, or set PLUMBLINE_TOOL_MIRROR.",
     state_lock: "Check the server's log.",
-    objects: "Check the server's log, and the free space and permissions of the object store.",
+    objects: "Check the server's log, the free space and permissions of the object store, and the body limit of a proxy.",
 };

@@ -48,6 +48,7 @@ pub(super) fn evaluate(workspace_id: WorkspaceId, facts: &Facts) -> SelfTest {
         check("downloads", report.downloads, remedies.downloads),
         check("state-lock", report.state_lock, remedies.state_lock),
         check("objects", report.object_store, remedies.objects),
+        check("gates", report.gates, remedies::GATES),
     ];
     SelfTest { workspace_id, is_finished: status != CheckStatus::NotChecked, checks }
 }

@@ -51,13 +51,14 @@ fn only_a_passed_probe_is_ok_and_a_failed_one_has_the_remedy_of_its_deployment()
         downloads: Some(Probe::Off("turned off".into())),
         state_lock: Some(Probe::Passed("works".into())),
         object_store: None,
+        gates: Some(Probe::Failed("checkov is not installed".into())),
     });
     for (launcher, remedy) in
         [("ecs", "make deploy"), ("docker", "`launcher` service"), ("kubernetes", "chart"), ("local", "1777")]
     {
         let test = of(&Facts { has_ended: true, report: report.clone(), ..launched(launcher) });
         let statuses: Vec<_> = test.checks.iter().map(|check| check.status).collect();
-        assert_eq!(statuses, [Ok, Failed, Failed, Warning, Ok, NotChecked], "{launcher}");
+        assert_eq!(statuses, [Ok, Failed, Failed, Warning, Ok, NotChecked, Failed], "{launcher}");
         assert!(test.is_finished && test.checks[1].remedy.unwrap().contains(remedy), "{test:?}");
     }
 }

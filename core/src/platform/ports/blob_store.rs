@@ -76,6 +76,14 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
     /// [`BlobError::Conflict`].
     async fn put(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError>;
 
+    /// Writes an object whether or not its key exists, without a conditional write. A failure may leave no object. A store
+    /// that wraps another must forward the call.
+    #[doc(hidden)]
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.delete(key).await?;
+        self.put(key, bytes, content_type).await
+    }
+
     /// The whole object.
     async fn get(&self, key: &str) -> Result<Bytes, BlobError>;
 

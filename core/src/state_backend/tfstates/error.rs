@@ -46,7 +46,10 @@ pub enum StateError {
     #[error("cannot release the state lock: {0}")]
     NotTheHolder(String),
     /// The holder's executor may still act.
-    #[error("the run that holds the lock may still be making changes; cancel it or wait for it to stop")]
+    #[error(
+        "the run that holds the lock may still be making changes; cancel it or wait for it to stop. If its agent is gone \
+         for good, confirm that with `plumb pool confirm-stopped POOL AGENT`"
+    )]
     HolderMayLive,
     /// Nobody holds the lock.
     #[error("the state is not locked")]

@@ -13,6 +13,8 @@ mod contents;
 mod counted;
 #[doc(hidden)]
 pub mod details;
+#[doc(hidden)]
+pub mod exports;
 mod model;
 #[cfg(feature = "store")]
 pub(crate) mod pins;

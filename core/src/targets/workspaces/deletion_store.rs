@@ -78,11 +78,11 @@ pub(super) async fn approval_rules(query: &impl Query, id: WorkspaceId) -> Resul
 }
 
 // A long history of runs takes more than the role's 10 seconds. On AWS, a request ends after 30.
-const EXTEND_TIMEOUT: &str = "SET LOCAL statement_timeout = '25s'";
+const TIMEOUT_SECONDS: u64 = 25;
 const DELETE: &str = "DELETE FROM workspaces WHERE id = $1";
 
 pub(super) async fn delete(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
-    tx.execute(EXTEND_TIMEOUT, &[]).await?;
+    tx.set_timeout(TIMEOUT_SECONDS).await?;
     tx.execute(DELETE, &[&id]).await?;
     Ok(())
 }

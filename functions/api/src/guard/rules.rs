@@ -207,6 +207,7 @@ pub const RULES: &[Rule] = &[
     put   ("/clusters/{id}",                                          May(AdministerCloudAccounts),   Unit),
     delete("/clusters/{id}",                                          May(AdministerCloudAccounts),   Unit),
     post  ("/clusters/{id}/test",                                     May(AdministerCloudAccounts),   Unit),
+    get   ("/current-states",                                         May(ReadState),                 Unit),
     get   ("/deleted-workspaces/{id}/state",                          May(AdministerState),           Unit),
     get   ("/deliveries",                                             May(Read),                      Unit),
     get   ("/drift-repair-rules",                                     May(Read),                      Unit),

@@ -3,9 +3,10 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::platform::db::pending_migrations;
-use serde::Serialize;
+use plumbline_core::orchestration::readiness::{self, NotReady};
+use serde::{Deserialize, Serialize};
 
+use crate::body::Query;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
@@ -33,14 +34,26 @@ async fn check_liveness() -> Json<Health> {
     Json(Health { status: "ok" })
 }
 
-/// Check that the server can handle requests. The database must be reachable and fully migrated.
-#[utoipa::path(get, path = "/health/ready", tag = "health", security(()), responses((status = 200, body = Health)))]
-async fn check_readiness(State(deps): State<Deps>) -> Result<Json<Health>, Problem> {
-    let pending = pending_migrations(&deps.db.conn().await?).await?;
-    if pending.is_empty() {
-        return Ok(Json(Health { status: "ok" }));
+#[derive(Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Checks {
+    /// Whether to check the object store (default: true). Pass `false` for a load balancer: all servers share the store, and
+    /// running applies need a server during its outage.
+    object_store: Option<bool>,
+}
+
+/// Check that the server can handle requests. The database must accept writes and be migrated, and the object store must respond.
+#[utoipa::path(get, path = "/health/ready", tag = "health", security(()), params(Checks), responses((status = 200, body = Health)))]
+async fn check_readiness(
+    State(deps): State<Deps>,
+    Query(checks): Query<Checks>,
+) -> Result<Json<Health>, Problem> {
+    let refuse = |why: NotReady| Problem::unavailable(why.to_string());
+    readiness::check_database(&deps).await.map_err(refuse)?;
+    if checks.object_store != Some(false) {
+        readiness::check_object_store(&deps).await.map_err(refuse)?;
     }
-    Err(Problem::unavailable("Database migrations are pending. Retry after they have been applied."))
+    Ok(Json(Health { status: "ok" }))
 }
 
 /// Get the server and API versions.

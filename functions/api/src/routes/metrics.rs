@@ -7,6 +7,7 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 use plumbline_core::Deps;
 use plumbline_core::delivery::drift::DriftOutcome;
+use plumbline_core::orchestration::failovers;
 use plumbline_core::orchestration::overviews::{Assessment, HealthStatus, health};
 use plumbline_core::orchestration::scrapes::{Scans, service};
 use plumbline_core::orchestration::sweeps;
@@ -54,6 +55,18 @@ async fn scrape(State(deps): State<Deps>, headers: HeaderMap) -> Result<impl Int
     }
     let failures = sweeps::count_failures(&deps).await?;
     add::<Gauge>(&mut registry, "sweep_failures", "Failing sweeps and items of sweeps").set(failures);
+    let troubles = failovers::count_troubles(&deps.db.conn().await?).await?;
+    for (name, help, count) in [
+        (
+            "workspaces_blocked",
+            "Workspaces that are blocked until an admin unblocks them",
+            troubles.blocked_workspaces,
+        ),
+        ("states_quarantined", "Quarantined states that await a decision", troubles.quarantined_states),
+        ("applies_unsaved", "Running applies that cannot save their state", troubles.unsaved_applies),
+    ] {
+        add::<Gauge>(&mut registry, name, help).set(count);
+    }
     let mut text = String::new();
     encode(&mut text, &registry).map_err(|error| Problem::internal(&error))?;
     Ok(([(header::CONTENT_TYPE, OPENMETRICS)], text))

@@ -6,7 +6,9 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{QuarantinedStateId, StateVersionId, WorkspaceId};
+use plumbline_core::orchestration::failovers;
 use plumbline_core::platform::page::Page;
+use plumbline_core::state_backend::tfstates::exports::CurrentState;
 use plumbline_core::state_backend::tfstates::service::{self, StateBody};
 use plumbline_core::state_backend::tfstates::{QuarantinedStateView, StateDiff, StateVersionView};
 use serde::{Deserialize, Serialize};
@@ -20,6 +22,7 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
     endpoints![
+        list_current_states,
         list_state_versions,
         get_state_version,
         download_state_version,
@@ -31,6 +34,22 @@ pub(super) fn routes() -> Vec<Endpoint> {
         promote_quarantined_state,
         discard_quarantined_state
     ]
+}
+
+/// List the current state of every Terraform workspace in a business unit, as `plumb state export` needs it.
+#[utoipa::path(get, path = "/current-states", tag = "state", params(PageQuery), responses(
+    (status = 200, body = Page<CurrentState>),
+    (status = 400, description = "The request must select a single business unit."),
+))]
+async fn list_current_states(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(query): Query<PageQuery>,
+) -> Result<Json<Page<CurrentState>>, Problem> {
+    let list = || service::list_current(&deps, &ctx, query.page(&deps));
+    let page = list().await?;
+    let ids = Vec::from_iter(page.items.iter().map(|state| state.workspace_id));
+    Ok(Json(if failovers::compare_now(&deps, &ids).await? { list().await? } else { page }))
 }
 
 /// List a workspace's state versions, newest first. Quarantined states are not included.
@@ -151,6 +170,7 @@ async fn list_quarantined_states(
     Path(id): Path<WorkspaceId>,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<QuarantinedStateView>>, Problem> {
+    failovers::compare_now(&deps, &[id]).await?;
     Ok(Json(service::list_quarantined(&deps, &ctx, id, query.page(&deps)).await?))
 }
 

@@ -12,6 +12,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::workspace_locks;
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
 use plumbline_core::formats::notices::Notice;
+use plumbline_core::orchestration::failovers;
 use plumbline_core::orchestration::overviews::lists::{self, WorkspaceListOrder};
 use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, HealthStatus, WorkspaceStatusCode, WorkspaceView, health,
@@ -274,6 +275,7 @@ async fn delete_workspace(
     Path(id): Path<WorkspaceId>,
     Query(query): Query<DeleteWorkspace>,
 ) -> Result<StatusCode, Problem> {
+    failovers::compare_now(&deps, &[id]).await?;
     deletion::delete(&deps, &ctx, id, query.force).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -7,6 +7,7 @@ use axum::http::{HeaderMap, StatusCode};
 use plumbline_core::Deps;
 use plumbline_core::formats::workspaces::StateBackend;
 use plumbline_core::formats::workspaces::tags::environment_of;
+use plumbline_core::orchestration::failovers;
 use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::business_units;
@@ -135,6 +136,7 @@ async fn delete<const FORCE: bool>(
     Caller(ctx): Caller,
     Located(id): Located,
 ) -> Result<StatusCode, Problem> {
+    failovers::compare_now(&deps, &[id]).await?;
     deletion::delete(&deps, &ctx, id, FORCE).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -145,6 +147,7 @@ async fn delete_named<const FORCE: bool>(
     Path((_, name)): Path<(String, String)>,
 ) -> Result<StatusCode, Problem> {
     let workspace = find_named(&deps, ctx.unit()?, ctx.workspaces(), &name).await?;
+    failovers::compare_now(&deps, &[workspace.id]).await?;
     deletion::delete(&deps, &ctx, workspace.id, FORCE).await?;
     Ok(StatusCode::NO_CONTENT)
 }

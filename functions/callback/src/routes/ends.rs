@@ -2,11 +2,12 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use plumbline_api::body::Body;
+use plumbline_api::body::{Body, Query};
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::service::watches;
 use plumbline_core::delivery::runs::{gates, progress, reports, touched};
+use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::effects::PlanResult;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::progress::ProgressReport;
@@ -14,6 +15,7 @@ use plumbline_core::formats::protocol::{
     ApplyBegun, ApplyDone, AttemptFailed, PlanBlocked, PlanDone, TouchedReport,
 };
 use plumbline_core::orchestration::executors;
+use plumbline_core::orchestration::failovers;
 
 use crate::caller::Attempt;
 
@@ -49,7 +51,7 @@ pub(crate) async fn apply_begin(
     Attempt(caller): Attempt,
     Body(begun): Body<ApplyBegun>,
 ) -> Result<StatusCode, Problem> {
-    reports::begin_apply(&deps, &caller, &begun).await?;
+    failovers::begin_apply(&deps, &caller, &begun).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -71,12 +73,27 @@ pub(crate) async fn apply_progress(
     Ok(StatusCode::NO_CONTENT)
 }
 
+pub(crate) async fn apply_unsaved(
+    State(deps): State<Deps>,
+    Attempt(caller): Attempt,
+) -> Result<StatusCode, Problem> {
+    failovers::note_unsaved_state(&deps, &caller).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// In the query, because an older server refuses unknown fields of the body.
+#[derive(serde::Deserialize)]
+pub(crate) struct LastState {
+    tfstate_sha256: Option<Sha256Digest>,
+}
+
 pub(crate) async fn apply_complete(
     State(deps): State<Deps>,
     Attempt(caller): Attempt,
+    Query(last): Query<LastState>,
     Body(done): Body<ApplyDone>,
 ) -> Result<StatusCode, Problem> {
-    reports::apply_done(&deps, &caller, &done).await?;
+    failovers::apply_done(&deps, &caller, &done, last.tfstate_sha256).await?;
     Ok(ended(caller.run_id))
 }
 

@@ -97,6 +97,7 @@ fn table() -> Vec<Route> {
         post_at("/plan/complete", ends::plan_complete),
         post_at("/plan/result", ends::plan_result),
         post_at("/apply/begin", ends::apply_begin),
+        post_at("/apply/unsaved", ends::apply_unsaved),
         post_at("/apply/touched", ends::apply_touched),
         post_at("/apply/progress", ends::apply_progress),
         post_at("/apply/complete", ends::apply_complete),

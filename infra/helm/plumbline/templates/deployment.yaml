@@ -82,7 +82,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /api/v1/health/ready, port: http }
+            httpGet: { path: "/api/v1/health/ready?object_store=false", port: http }
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:

@@ -210,6 +210,7 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
     }
     let executor = stage.applying(unit).await;
     match below {
+        "apply/unsaved" => of(&executor, unit, method, below),
         "apply/touched" => of(&executor, unit, method, below).with(json!({ "resources": [] })),
         "apply/progress" => of(&executor, unit, method, below).with(json!({ "resources": [] })),
         "apply/complete" => of(&executor, unit, method, below).with(json!({ "summary": null })),

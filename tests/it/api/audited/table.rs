@@ -238,6 +238,7 @@ rows! {
     "PUT /api/v1/clusters/{id}"                                        unit ClusterUpdate;
     "DELETE /api/v1/clusters/{id}"                                     unit ClusterDelete;
     "POST /api/v1/clusters/{id}/test"                                  unit ClusterTest;
+    "GET /api/v1/current-states"                                       nothing NAMES;
     "GET /api/v1/deleted-workspaces/{id}/state"                        unit StateRead;
     "GET /api/v1/deliveries"                                           nothing NAMES;
     "GET /api/v1/drift-repair-rules"                                   nothing NAMES;
@@ -617,6 +618,7 @@ rows! {
     "POST /executor/v1/secrets/outputs"                                nothing PROGRESS;
     "POST /executor/v1/adopted-outputs"                                nothing OF_THE_RUN;
     "POST /executor/v1/adopted-upstreams"                              nothing OF_THE_RUN;
+    "POST /executor/v1/apply/unsaved"                                  nothing PROGRESS;
     "POST /executor/v1/upstream-unit"                                  nothing OF_THE_RUN;
     "POST /executor/v1/state-check"                                    system RunPlanned;
     "POST /executor/v1/external-state"                                 nothing PROGRESS;

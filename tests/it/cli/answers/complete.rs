@@ -29,6 +29,8 @@ fn no_command_is_without_its_row() {
     }
     // `tests/it/emulator/adoption/migration.rs` covers it.
     assert!(all.remove("migrate hcp"));
+    // `tests/it/emulator/estates/exports.rs` covers it.
+    assert!(all.remove("state export"));
     // `tests/it/cli/doctor.rs` covers it.
     assert!(all.remove("doctor"));
     // They read a checkout or a file, or combine several responses, and have their own tests.

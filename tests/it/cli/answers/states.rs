@@ -60,7 +60,7 @@ pub(super) fn rows() -> Vec<Row> {
             "state quarantine list W",
             "GET /workspaces/W/quarantined-states",
             Get("GET /workspaces/W/quarantined-states"),
-            "ID SERIAL SIZE WHEN RUN REASON\nQ 5 10 B - R lock_lost",
+            "ID SERIAL SIZE WHEN RUN REASON DECISION\nQ 5 10 B - R lock_lost none",
         ),
         ("state pull-deleted W", "GET /deleted-workspaces/W/state", Bytes, "{\"serial\":4}"),
         ("state quarantine pull Q", "GET /quarantined-states/Q/download", Bytes, "{\"serial\":5}"),

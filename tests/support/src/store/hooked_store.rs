@@ -16,6 +16,15 @@ pub trait Before: Send + Sync + std::fmt::Debug {
         Ok(())
     }
 
+    /// Before a read of a whole object, a listing or a replacement.
+    async fn other(&self, _call: &'static str) -> Result<(), BlobError> {
+        Ok(())
+    }
+
+    fn can_list(&self) -> bool {
+        false
+    }
+
     async fn delete(&self) -> Result<(), BlobError> {
         Ok(())
     }
@@ -36,7 +45,22 @@ impl<B: Before> BlobStore for Hooked<B> {
     }
 
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
+        self.before.other("get").await?;
         self.store.get(key).await
+    }
+
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.before.other("replace").await?;
+        self.store.replace(key, bytes, content_type).await
+    }
+
+    async fn list_after(
+        &self,
+        directory: &str,
+        after: Option<&str>,
+    ) -> Result<Option<Vec<String>>, BlobError> {
+        self.before.other("list").await?;
+        if self.before.can_list() { self.store.list_after(directory, after).await } else { Ok(None) }
     }
 
     async fn get_part(&self, key: &str, part: Range<u64>) -> Result<Bytes, BlobError> {

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { useApi, useRead } from "@/api/queries";
+import { useApi, usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useGoTo } from "@/app/location";
 import { useUnit } from "@/app/user";
@@ -167,6 +167,12 @@ function FileRetention(): ReactNode {
   return <p>{text} Bucket versioning keeps them longer.</p>;
 }
 
+function QuarantineWarning({ id }: { id: string }): ReactNode {
+  const { data } = usePages("/api/v1/workspaces/{id}/quarantined-states", { path: { id } });
+  if (!data?.some((state) => !state.resolution)) return null;
+  return <Notice tone="warning">A quarantined state may have resources that the current state lacks.</Notice>;
+}
+
 function Deletion({ workspace: { id, name, kind, resource_count, external_state } }: Props): ReactNode {
   const api = useApi();
   const goTo = useGoTo();
@@ -202,6 +208,7 @@ function Deletion({ workspace: { id, name, kind, resource_count, external_state 
               {resource_count && !external_state ? (
                 <Notice tone="warning">The state still has {count(resource_count, "resource")}.</Notice>
               ) : null}
+              {isTerraform && <QuarantineWarning id={id} />}
               {isTerraform && !external_state && (
                 <Checkbox
                   name="force"

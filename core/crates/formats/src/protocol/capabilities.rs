@@ -11,6 +11,8 @@ use super::{IdentityProof, TradeRequest};
 pub const INSTANCE_GATES: &str = "instance_gates";
 /// Runs the self-test of `plumb doctor --deep`.
 pub const SELF_TEST: &str = "self_test";
+/// Sends an object of realistic size in the self-test.
+pub const LARGE_SELF_TEST: &str = "large_self_test";
 /// Lists the backends of discovered stacks.
 pub const STATE_CHECK: &str = "state_check";
 /// Plans and applies with the configuration's own backend.
@@ -50,6 +52,7 @@ pub const WORKFLOW_VALUES: &str = "workflow_values";
 pub const ALL: &[&str] = &[
     INSTANCE_GATES,
     SELF_TEST,
+    LARGE_SELF_TEST,
     STATE_CHECK,
     EXTERNAL_STATE,
     TERRAGRUNT,

@@ -9,6 +9,8 @@ use super::{Assignment, LeaseTerms, Presigned};
 
 /// The content of the object that the executor writes and reads back.
 pub const OBJECT: &[u8] = b"Written by plumb doctor --deep.\n";
+/// How often an executor with [`super::capabilities::LARGE_SELF_TEST`] repeats [`OBJECT`]: 16 MiB, like a large plan.
+pub const OBJECT_REPEATS: usize = 1 << 19;
 
 /// The response to `POST trade`. [`Assignment`] is released and cannot grow.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -31,6 +33,12 @@ pub struct SelfTestBundle {
     pub lease: LeaseTerms,
     /// The requests that write and read [`OBJECT`], or why the server could not sign them.
     pub object: Result<(Presigned, Presigned), String>,
+    /// Whether the requests are for [`OBJECT_REPEATS`] copies.
+    #[serde(default)]
+    pub is_object_large: bool,
+    /// The programs of the enabled gates.
+    #[serde(default)]
+    pub gate_programs: Vec<String>,
 }
 
 impl std::fmt::Debug for SelfTestBundle {
@@ -64,4 +72,6 @@ pub struct SelfTestReport {
     pub state_lock: Option<Probe>,
     /// An object can be written and read back through presigned URLs.
     pub object_store: Option<Probe>,
+    /// The programs of the enabled gates start.
+    pub gates: Option<Probe>,
 }

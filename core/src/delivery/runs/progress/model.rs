@@ -36,6 +36,15 @@ pub(in crate::delivery::runs) struct PlannedChange {
     pub(super) import_id: Option<String>,
 }
 
+impl PlannedChange {
+    /// The address, if the change creates an object.
+    pub(in crate::delivery::runs) fn into_creation(self) -> Option<String> {
+        let creates =
+            matches!(self.action, PlanAction::Create | PlanAction::Replace | PlanAction::CreateAndForget);
+        (creates && self.kind == ChangeKind::Resource).then_some(self.address)
+    }
+}
+
 /// A planned resource change and its status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ChangeProgress {

@@ -80,10 +80,12 @@ pub(crate) async fn finish(
 }
 
 const BEGIN_APPLY: &str = "
-    UPDATE runs SET apply_begun_at = plumbline_now()
-    WHERE id = $1 AND status = 'applying' AND apply_begun_at IS NULL AND cancel_requested_at IS NULL";
+    WITH begun AS (
+        UPDATE runs SET apply_begun_at = plumbline_now()
+        WHERE id = $1 AND status = 'applying' AND apply_begun_at IS NULL AND cancel_requested_at IS NULL RETURNING workspace_id)
+    UPDATE workspaces SET applies_begun = applies_begun + 1 FROM begun WHERE id = begun.workspace_id";
 
-/// `false` if the apply has begun before, or the run was cancelled.
+/// `false` if the apply has begun before, or the run was cancelled. The caller has locked the workspace.
 pub(crate) async fn begin_apply(query: &impl Query, id: RunId) -> Result<bool, DbError> {
     Ok(query.execute(BEGIN_APPLY, &[&id]).await? == 1)
 }

@@ -1,6 +1,6 @@
 //! SQL of the resources that an apply has touched.
 
-use crate::formats::ids::RunId;
+use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::protocol::TouchedResource;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Param, Query};
@@ -32,4 +32,19 @@ pub(crate) async fn created(
 ) -> Result<Vec<(String, Option<String>)>, DbError> {
     let rows = query.query(CREATED, &[&run]).await?;
     Ok(rows.iter().map(|row| (row.get("address"), row.get("resource_id"))).collect())
+}
+
+const IS_BLOCKING: &str = "SELECT 1 FROM runs r JOIN workspaces w ON w.id = r.workspace_id AND w.blocked_run_id = r.id WHERE r.id = $1";
+
+/// Whether the run has blocked its workspace.
+pub(crate) async fn is_blocking(query: &impl Query, run: RunId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_BLOCKING, &[&run]).await?.is_some())
+}
+
+const IS_COMPARED: &str =
+    "SELECT 1 FROM workspaces WHERE id = $1 AND compared_server_at = pg_postmaster_start_time()";
+
+/// Whether the workspace was compared with the object store since Postgres started.
+pub(crate) async fn is_compared(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_COMPARED, &[&id]).await?.is_some())
 }

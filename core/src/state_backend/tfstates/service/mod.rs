@@ -10,6 +10,7 @@ mod bodies;
 mod changes;
 mod contents;
 mod copies;
+mod exports;
 mod history;
 mod holders;
 mod instances;
@@ -64,6 +65,8 @@ pub(crate) use changes::{ComparedState, changed_resources};
 pub(crate) use contents::{look_into, note};
 pub(crate) use copies::{BegunCopy, StagedCopy, check_copy};
 #[doc(hidden)]
+pub use exports::{list_current, write_names};
+#[doc(hidden)]
 pub use history::resource_history;
 pub(crate) use instances::{read_instance, read_instance_pair};
 pub use locks::{count_locks_of_people, get_lock};
@@ -75,7 +78,7 @@ pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link};
 #[doc(hidden)]
 pub use reads::{download_deleted, download_quarantined};
-pub(crate) use restores::{HeadCheck, check_head, recheck};
+pub(crate) use restores::{HeadCheck, check_head, find_lost, is_kept, recheck, written_at};
 pub(crate) use retention::expire_versions;
 pub use retention::sweep_versions;
 #[doc(hidden)]

@@ -107,8 +107,8 @@ pub async fn promote(
     Ok(Ok(super::get_version(deps, ctx, new_id).await?))
 }
 
-/// Refuses if the current state may have resources that the quarantined one lacks, unless the latter continues it: then
-/// its writer has destroyed them.
+/// Refuses if the current state may have resources that the quarantined one lacks, unless the latter is recorded to continue
+/// it: then its writer has destroyed them.
 async fn divergence(
     deps: &Deps,
     row: &StateRow,
@@ -116,21 +116,24 @@ async fn divergence(
     body: &BodyAt,
     serial: i64,
 ) -> Result<Option<StateHeld>, StateError> {
-    let QuarantinedStateView { id, run_id, lineage, .. } = &quarantined.view;
+    let QuarantinedStateView { run_id, lock_id, lineage, .. } = &quarantined.view;
     let Some(head) = row.head.as_ref().filter(|head| Some(&head.lineage) == lineage.as_ref()) else {
         return Ok(None);
     };
-    let version = store::find_version(&deps.db.conn().await?, None, head.version_id).await?;
-    let is_own = run_id.is_some() && version.is_some_and(|version| version.view.run_id == *run_id);
-    // These IDs sort by time.
-    let is_earlier = head.version_id.0 < run_id.map_or(id.0, |run| run.0);
-    if serial > head.serial && (is_own || is_earlier) {
+    let continues = quarantined.base_version_id == Some(head.version_id)
+        || store::is_written_by(&deps.db.conn().await?, head.version_id, *run_id, lock_id.as_deref()).await?;
+    // One writer's serials do order its states.
+    if continues && serial > head.serial {
         return Ok(None);
     }
     let (current, kept) =
-        (super::addresses(deps, Some(head)).await?, stream(body, contents::addresses).await?);
+        (super::object_ids(deps, Some(head)).await?, stream(body, contents::object_ids).await?);
     let (Some(current), Ok(kept)) = (current, kept) else { return Ok(Some(StateHeld::Incomparable)) };
-    let lost = Vec::from_iter(current.difference(&kept));
+    // Another ID at the same address is another object.
+    let lost = current
+        .iter()
+        .filter(|(address, id)| kept.get(*address).is_none_or(|own| id.is_some() && own != *id));
+    let lost = Vec::from_iter(lost.map(|(address, _)| address));
     Ok((!lost.is_empty()).then(|| StateHeld::Diverged(abridge(&lost, FORGOTTEN_NAMED_MAX))))
 }
 

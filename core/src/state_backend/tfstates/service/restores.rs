@@ -1,17 +1,24 @@
-//! Compares a workspace's current state with the object store, after the database was restored.
+//! Compares a workspace's current state with the object store, after the database has gone back in time.
 //!
 //! State files are named by UUIDv7, so one that was written later sorts after the current one.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::directory_of;
+use chrono::{DateTime, Utc};
+use uuid::Uuid;
+
+use super::bodies::{BodyAt, stream};
+use super::unsaved::EARLIER_FILES_MAX;
 use super::writes::home_of;
+use super::{directory_of, find_row};
 use crate::Deps;
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::WorkspaceId;
-use crate::platform::db::DbError;
-use crate::platform::ports::holds;
-use crate::state_backend::tfstates::StateError;
+use crate::platform::db::{DbError, Query};
+use crate::platform::ports::{BlobError, holds};
 use crate::state_backend::tfstates::store::{self, StateRow};
+use crate::state_backend::tfstates::{StateError, contents};
 use crate::targets::state_stores;
 
 /// One unreachable bucket must not make the whole request time out.
@@ -64,6 +71,71 @@ pub(crate) async fn recheck(
     };
     tracing::warn!(workspace.id = %workspace_id, %error, "the state file could not be read");
     Ok(Some(finding))
+}
+
+/// The newest file that continues the current state, and whose content the database has never had. Unlike [`check_head`], it
+/// runs beside other writers, and ignores what a repeated or refused write has left. It usually takes one request.
+/// On a new database server, it looks behind the versions that users have written there.
+pub(crate) async fn find_lost(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    after: Option<DateTime<Utc>>,
+    is_server_new: bool,
+) -> Result<Option<String>, StateError> {
+    let row = find_row(&deps.db.conn().await?, None, workspace_id).await?;
+    // The file of a user who holds the lock may be about to become a version.
+    if row.is_external || row.lock.as_ref().is_some_and(|lock| lock.executor_id.is_none()) {
+        return Ok(None);
+    }
+    let home = home_of(deps, &row).await?;
+    let base = store::find_base(&deps.db.conn().await?, workspace_id, is_server_new).await?;
+    let listed = home.blobs.list_after(&directory_of(&row), base.as_ref().map(|(key, ..)| &**key)).await;
+    let mut keys = match listed {
+        // An account may deny the listing of its bucket, which no other part of an apply needs.
+        Err(error) if home.store_id.is_some() && !matches!(error, BlobError::Unavailable(_)) => {
+            tracing::warn!(workspace.id = %workspace_id, %error, "failed to list the state files");
+            return Ok(None);
+        }
+        listed => listed?.unwrap_or_default(),
+    };
+    keys.retain(|key| written_at(key) > after);
+    if keys.is_empty() {
+        return Ok(None);
+    }
+    let unaccounted = store::list_unaccounted(&deps.db.conn().await?, workspace_id, &keys).await?;
+    for key in unaccounted.into_iter().rev().take(EARLIER_FILES_MAX) {
+        let read = async {
+            stream(&BodyAt::of_object(Arc::clone(&home.blobs), &key).await?, contents::read_facts).await
+        };
+        let facts = match read.await {
+            Err(StateError::BodyMissing(_)) => continue,
+            read => read?.ok().and_then(|read| read.says.judge().ok()),
+        };
+        let is_newer = facts.is_some_and(|facts| {
+            base.as_ref()
+                .is_none_or(|(_, lineage, serial)| facts.lineage != *lineage || facts.serial > *serial)
+        });
+        if is_newer && !is_recovered(deps, &row, &key).await? {
+            return Ok(Some(key));
+        }
+    }
+    Ok(None)
+}
+
+/// Whether a version or a quarantined state of the workspace has this content.
+pub(crate) async fn is_kept(
+    query: &impl Query,
+    id: WorkspaceId,
+    sha256: Sha256Digest,
+) -> Result<bool, DbError> {
+    Ok(store::find_kept(query, id, sha256).await?.is_some())
+}
+
+/// When a state file got its key.
+pub(crate) fn written_at(key: &str) -> Option<DateTime<Utc>> {
+    let id = Uuid::parse_str(key.rsplit('/').next()?.split('.').next()?).ok()?;
+    let (seconds, nanos) = id.get_timestamp()?.to_unix();
+    DateTime::from_timestamp(seconds.try_into().ok()?, nanos)
 }
 
 async fn is_recovered(deps: &Deps, row: &StateRow, key: &str) -> Result<bool, StateError> {

@@ -25,7 +25,7 @@ const RESTORED: &str = "restored";
 /// Leaves time for the rest of a request.
 const COPY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How many files before the newest unknown one are read after a restore.
-const EARLIER_FILES_MAX: usize = 20;
+pub(super) const EARLIER_FILES_MAX: usize = 20;
 
 /// A state file in the object store that is no version.
 #[derive(Clone, Copy, Debug)]

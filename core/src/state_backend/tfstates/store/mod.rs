@@ -2,6 +2,7 @@
 
 mod adoptions;
 mod consumers;
+mod exports;
 pub(crate) mod external;
 mod history;
 mod quarantine;
@@ -18,7 +19,7 @@ use serde_json::Value;
 
 use super::{HeldBy, Lock, LockInfo, LockView, StateHead, StateWrites};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, StateVersionId, UserId, WorkspaceId};
 use crate::platform::audit::Draft;
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 use crate::targets::workspaces::Locked;
@@ -30,6 +31,7 @@ pub(super) use consumers::{
     Pinned, add_backend_read, add_shared_read, find_pinned, is_shared, list_consumers, list_shared_heads,
     may_have_readers, replace_consumers, set_outputs_digest, set_pinned, share_with_unit, shares_with_unit,
 };
+pub(super) use exports::{list_current, list_unnamed, set_named};
 pub(super) use history::{WriteRow, find_applied_action, list_writes};
 pub(super) use quarantine::{
     QuarantinedRow, discard_all, find_kept, find_quarantined, insert_quarantined, list_quarantined,
@@ -295,7 +297,8 @@ pub(super) async fn release_lock(query: &impl Query, row: &StateRow, entry: &Dra
 // away is not remembered: its holder's UNLOCK must fail, not look like a repeated one.
 const TAKE_AWAY_LOCK: &str = "
     UPDATE tfstates SET generation = generation + 1, last_lock_id = NULL, last_lock_generation = NULL, lock_id = NULL,
-        lock_info = NULL, lock_run_id = NULL, lock_executor_id = NULL, lock_user_id = NULL, locked_at = NULL
+        lock_info = NULL, lock_run_id = NULL, lock_executor_id = NULL, lock_user_id = NULL, locked_at = NULL,
+        lost_lock_id = lock_id, lost_lock_version_id = head_version_id
     WHERE workspace_id = $2 AND business_unit_id = $1";
 
 /// Somebody else ends the holder's lock.
@@ -306,7 +309,8 @@ pub(super) async fn take_away_lock(tx: &Tx<'_>, row: &StateRow) -> Result<(), Db
 
 const FREE_LOCK_OF: &str = "
     UPDATE tfstates SET generation = generation + 1, last_lock_id = NULL, last_lock_generation = NULL, lock_id = NULL,
-        lock_info = NULL, lock_run_id = NULL, lock_executor_id = NULL, lock_user_id = NULL, locked_at = NULL
+        lock_info = NULL, lock_run_id = NULL, lock_executor_id = NULL, lock_user_id = NULL, locked_at = NULL,
+        lost_lock_id = lock_id, lost_lock_version_id = head_version_id
     WHERE lock_executor_id = $1";
 
 /// Ends the lock of an executor. Returns whether it held one.
@@ -350,6 +354,51 @@ pub(super) async fn list_digests_of_size(
 ) -> Result<Vec<Sha256Digest>, DbError> {
     let rows = query.query(DIGESTS_OF_SIZE, &[&workspace_id, &size_bytes]).await?;
     Ok(rows.iter().filter_map(|row| Sha256Digest::from_slice(row.get(0))).collect())
+}
+
+const IS_WRITTEN_BY: &str = "SELECT 1 FROM state_versions WHERE id = $1 AND (run_id = $2 OR lock_id = $3)";
+
+/// Whether this run, or the holder of this lock, wrote the version.
+pub(super) async fn is_written_by(
+    query: &impl Query,
+    version: StateVersionId,
+    run: Option<RunId>,
+    lock_id: Option<&str>,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_WRITTEN_BY, &[&version, &run, &lock_id]).await?.is_some())
+}
+
+// An apply compares before it begins, so nothing is lost behind its versions.
+const FIND_BASE: &str = "
+    SELECT key, lineage, serial FROM state_versions
+    WHERE workspace_id = $1 AND (NOT $2 OR run_id IS NOT NULL OR server_started_at <> pg_postmaster_start_time())
+    ORDER BY id DESC LIMIT 1";
+
+/// The key, lineage and serial of the newest version, or of the newest one that cannot hide a lost state.
+pub(super) async fn find_base(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    is_server_new: bool,
+) -> Result<Option<(String, String, i64)>, DbError> {
+    let row = query.query_opt(FIND_BASE, &[&workspace_id, &is_server_new]).await?;
+    Ok(row.map(|row| (row.get(0), row.get(1), row.get(2))))
+}
+
+const UNACCOUNTED: &str = "
+    SELECT key FROM unnest($2::text[]) AS listed (key)
+    WHERE key NOT IN (SELECT key FROM state_versions WHERE workspace_id = $1
+                      UNION ALL SELECT key FROM quarantined_states WHERE workspace_id = $1
+                      UNION ALL SELECT key FROM state_uploads WHERE workspace_id = $1 AND status = 'pending')
+      AND NOT EXISTS (SELECT FROM object_removals r WHERE r.key = listed.key)
+    ORDER BY key COLLATE \"C\"";
+
+/// Those of the keys that are neither stored, nor being uploaded or removed.
+pub(super) async fn list_unaccounted(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    keys: &[String],
+) -> Result<Vec<String>, DbError> {
+    Ok(query.query(UNACCOUNTED, &[&workspace_id, &keys]).await?.iter().map(|row| row.get(0)).collect())
 }
 
 // Uploads do not count as known: one that was pending at the time of a backup may have become the current state.

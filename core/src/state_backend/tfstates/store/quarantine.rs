@@ -2,7 +2,9 @@
 
 use super::StateRow;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, QuarantinedStateId, StateStoreId, UserId, WorkspaceId};
+use crate::formats::ids::{
+    BusinessUnitId, QuarantinedStateId, StateStoreId, StateVersionId, UserId, WorkspaceId,
+};
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 use crate::platform::page::PageRequest;
 use crate::state_backend::tfstates::QuarantinedStateView;
@@ -16,6 +18,8 @@ pub(in crate::state_backend::tfstates) struct QuarantinedRow {
     pub key: String,
     /// `None`: in the platform's own store.
     pub store_id: Option<StateStoreId>,
+    /// The version that its writer is known to have continued.
+    pub base_version_id: Option<StateVersionId>,
 }
 
 const INSERT: &str = include_str!("../sql/quarantine.sql");
@@ -146,6 +150,7 @@ fn read(row: &Row) -> Result<QuarantinedRow, DbError> {
         md5: super::md5(row.get("md5"))?,
         key,
         store_id,
+        base_version_id,
         view: from_row!(QuarantinedStateView {
             id,
             workspace_id,

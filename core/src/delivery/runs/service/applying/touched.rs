@@ -6,10 +6,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::Deps;
-use crate::delivery::runs::service::records::{access, reading};
-use crate::delivery::runs::{RunError, store};
+use crate::delivery::runs::progress::PlannedChange;
+use crate::delivery::runs::service::records::{access, plan_views, reading};
+use crate::delivery::runs::{EndReason, RunError, store};
 use crate::formats::ids::RunId;
-use crate::formats::protocol::{RunPhase, TouchedReport, TouchedResource};
+use crate::formats::protocol::{ArtifactKind, RunPhase, TouchedReport, TouchedResource};
 use crate::platform::access::Ctx;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::grants::Operation;
@@ -62,7 +63,7 @@ fn check(report: &TouchedReport) -> Result<(), RunError> {
 pub struct UnrecordedResource {
     /// Terraform resource address.
     pub address: String,
-    /// ID assigned by the provider. Null if creation did not finish, so the resource may or may not exist.
+    /// ID assigned by the provider. Null if the creation did not finish or was not reported, so the resource may or may not exist.
     pub resource_id: Option<String>,
     /// POSIX shell command that imports the resource into the state. Null if the ID is unknown.
     pub import_command: Option<String>,
@@ -80,15 +81,28 @@ pub struct UnrecordedResources {
     pub is_state_readable: bool,
 }
 
-/// What a run's apply made, as far as it could report, and the newest state does not have.
+/// What a run's apply created, and the current state lacks. A lost apply may have created anything that it planned.
 #[plumbline_macros::boxed]
 pub async fn unrecorded(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<UnrecordedResources, RunError> {
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadState).await?;
     reading::record(&conn, &run.run, ctx, json!({ "unrecorded_resources": true })).await?;
-    let created = store::touched::created(&conn, id).await?;
+    let mut created = BTreeMap::from_iter(store::touched::created(&conn, id).await?);
+    let is_lost = match run.apply_begun_at {
+        Some(_) => run.run.status_reason == Some(EndReason::Lost),
+        // The database has lost its start.
+        None => store::touched::is_blocking(&conn, id).await?,
+    };
+    let views =
+        if is_lost { store::artifacts::find(&conn, id, ArtifactKind::PlanViews).await? } else { None };
     let head = tfstates::service::find_head(&conn, run.run.workspace_id).await?;
     drop(conn);
+    if let Some(views) = views {
+        let planned: Vec<PlannedChange> = plan_views::all_changes(deps, &views.key).await?;
+        for address in planned.into_iter().filter_map(PlannedChange::into_creation) {
+            created.entry(address).or_default();
+        }
+    }
     let recorded = tfstates::service::object_ids(deps, head.as_ref().filter(|_| !created.is_empty())).await?;
     let is_unchanged = head.as_ref().map(|head| head.serial) == run.run.base_serial;
     // The address of a replaced resource is in the state also while it still names the old object.

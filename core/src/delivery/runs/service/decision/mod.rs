@@ -91,7 +91,9 @@ pub(crate) async fn start_apply(
     if let Some(pull_request) = run.pull_request_id {
         store::git::hold_workspace(tx, run.workspace_id, pull_request).await?;
     }
-    let is_skipped = is_empty && run.auto_approve_skip_apply;
+    // After a failover, only an apply finds out whether the plan has read an outdated state.
+    let is_skipped =
+        is_empty && run.auto_approve_skip_apply && store::touched::is_compared(tx, run.workspace_id).await?;
     if !is_skipped {
         let trace = ballot.map_or(stored.traceparent.as_ref(), |user| user.traceparent).cloned();
         let work = if ballot.is_some() { Work::ApprovedApply } else { Work::AutomaticApply };
