@@ -13,6 +13,7 @@ mod cluster_scans;
 mod cycles;
 mod early_diffs;
 mod emulator;
+mod exports;
 mod functions;
 mod git;
 mod grants;
@@ -86,6 +87,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "uploads" => uploads::run(report).await,
         "services" => services::run(report).await,
         "catalog" => catalog::run(report).await,
+        "export" => exports::run(report).await,
         "cluster-scan" => cluster_scans::run(report).await,
         "emulator" => emulator::run(report).await,
         "git" => git::run(report).await,
