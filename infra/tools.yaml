@@ -418,6 +418,11 @@ geckodriver:
       package: geckodriver=0.37.1=hbf1d777_0
       sha256: { amd64: 60cf809fd1aedcfe98ca558f032f756a03f0ab176e7960543c2f064645e8025a }
 
+nginx:
+  accept: "*"
+  version_args: [-v]
+  sources: [{ from: debian, package: nginx, bin: usr/sbin }]
+
 tinyproxy:
   accept: "*"
   version_args: [-v]

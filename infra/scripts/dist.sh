@@ -30,6 +30,7 @@ pack() {
   shift
   install -D -m 755 -t "$stage/$name/bin" "${@/#/$built/}"
   install -m 644 -t "$stage/$name" LICENSE README.md
+  [[ $name != plumbline-* ]] || install -D -m 644 -t "$stage/$name/host" infra/host/*
   tar -C "$stage" --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX -czf "$output/$name.tar.gz" "$name"
   (cd "$output" && sha256sum "$name.tar.gz")
 }

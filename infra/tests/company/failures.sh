@@ -31,9 +31,16 @@ secrets_with() {
   say "PLUMBLINE_SECRETS_DIR=$scratch/secrets/wrong-$1"
 }
 
+# The default of nginx.
+break_body_limit() {
+  limit_bodies 1m
+  doctor_names body-size 413
+  limit_bodies 0
+}
+
 break_postgres() {
   startup_names "password authentication failed" "$(secrets_with PLUMBLINE_ROLES_PASSWORD)"
-  startup_names UnknownIssuer "PGSSLROOTCERT=$scratch/other-ca.crt"
+  startup_names "UnknownIssuer.*PGSSLROOTCERT" "PGSSLROOTCERT=$scratch/other-ca.crt"
   startup_names "Connection refused" PGPORT=1
 }
 
@@ -66,7 +73,7 @@ break_servers() {
   local pid
   for pid; do stop_process "$pid"; done
   startup_names "object store.*Connection refused"
-  doctor_names objects 503 provider "Connection refused" git "50[0-9]" mail "Connection refused"
+  doctor_names health "object store" objects 503 provider "Connection refused" git "50[0-9]" mail "Connection refused"
 }
 
 offers_slots() { plumb pool show "$POOL" --json | jq -e --argjson slots "$1" '.agents[0].slots == $slots'; }

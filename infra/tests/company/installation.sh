@@ -68,7 +68,7 @@ serve() {
   servers[$1]=$!
 }
 
-wait_until_ready() { wait_for 60 "$1" curl -fsS "https://$1.corp.test/api/v1/health/ready"; }
+wait_until_ready() { wait_for 60 "$1" curl -fsS "https://$1.corp.test/api/v1/health/ready?object_store=false"; }
 
 sign_in() { plumb login --email admin@example.com --password-stdin <secrets/admin; }
 

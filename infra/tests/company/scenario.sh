@@ -15,6 +15,8 @@ set -euo pipefail
 . infra/tests/company/firefox.sh
 # shellcheck source=infra/tests/company/failures.sh
 . infra/tests/company/failures.sh
+# shellcheck source=infra/tests/company/failovers.sh
+. infra/tests/company/failovers.sh
 
 [ -z "$(ip -oneline address)" ] || die "start this script with test.sh"
 mkdir "$scratch"/{previous,current}
@@ -27,12 +29,13 @@ export GIT_CONFIG_GLOBAL=/dev/null
 run_is() { { plumb run show "$1" --json || true; } | jq -en --arg status "$2" 'input | {status, error}, .status == $status'; }
 
 step "Start the company's systems"
-mkdir -m 700 secrets secrets/{server,migrate,staging}
+mkdir -m 700 secrets secrets/{server,migrate,staging} repositories
+chmod 755 repositories
 generate secrets/{admin,client,mail,proxy,stored,vault,wrong,migrate/PGPASSWORD} \
   secrets/{server,staging}/{CREDENTIAL_ENCRYPTION_KEY,PLUMBLINE_ROLES_PASSWORD} secrets/server/PLUMBLINE_BLOBS_{ACCESS_KEY_ID,SECRET_ACCESS_KEY}
 cp secrets/server/PLUMBLINE_BLOBS_* secrets/staging
 set_up_network
-terminate_tls ingress 127.0.0.2 plumbline:8081 staging:8082
+start_nginx plumbline:8081 staging:8082 replicated:8083
 terminate_tls gateway 127.0.0.3 git:3000 login:9000 s3:8333 vault:8200
 gateway=$!
 start_mail_server
@@ -45,15 +48,17 @@ start_proxy
 start_postgres
 create_bucket plumbline
 create_repository
+write_host_settings
+install -d -m 777 signals
+
+test_failovers
 
 step "Install $(plumb --version), and begin an apply on an agent"
-write_host_settings
 write_settings plumbline 8081 server
 migrate plumbline >>migrate.log
 serve plumbline
 wait_until_ready plumbline
 git init -q -b main repositories/slow
-install -d -m 777 signals
 install -D -m 644 /dev/stdin repositories/slow/slow/main.tf <<HCL
 resource "terraform_data" "slow" {
   provisioner "local-exec" { command = "touch $scratch/signals/begun; until [ -e $scratch/signals/finish ]; do sleep 0.2; done" }
@@ -102,6 +107,8 @@ migrate staging >>migrate.log
 serve staging
 wait_until_ready staging
 PLUMB_SERVER=https://staging.corp.test sign_in >>plumb.log 2>&1
+PLUMB_SERVER=https://staging.corp.test doctor_names gates "checkov is not installed"
+PLUMB_SERVER=https://staging.corp.test plumb integration set checkov mode=off >>plumb.log 2>&1
 PLUMB_SERVER=https://staging.corp.test plumb doctor --deep >>plumb.log 2>&1
 serve plumbline
 wait_until_ready plumbline
@@ -173,6 +180,7 @@ wait_for 60 "the notification" has_mail
 plumb run logs "$run" >>plumb.log 2>&1
 
 step "Name the cause of each broken connection"
+break_body_limit
 break_agent_disk
 break_postgres
 break_proxy

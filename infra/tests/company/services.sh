@@ -6,7 +6,7 @@ AS_NOBODY=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups)
 # Only the proxy can resolve git.corp.test.
 set_up_network() {
   ip link set lo up
-  printf '%s\n' "127.0.0.1 localhost $(hostname) mail.corp.test proxy.corp.test" "127.0.0.2 plumbline.corp.test staging.corp.test" \
+  printf '%s\n' "127.0.0.1 localhost $(hostname) mail.corp.test proxy.corp.test" "127.0.0.2 plumbline.corp.test staging.corp.test replicated.corp.test" \
     "127.0.0.3 login.corp.test s3.corp.test vault.corp.test" >hosts
   { cat hosts && say "127.0.0.3 git.corp.test"; } >proxy-hosts
   mount --bind hosts /etc/hosts
@@ -28,10 +28,33 @@ terminate_tls() {
   XDG_DATA_HOME=$scratch/caddy start "$1" caddy run --adapter caddyfile --config "$1.caddy"
 }
 
+# `start_nginx HOST:PORT...` serves each installation with the configuration of the tarball.
+start_nginx() {
+  local site
+  {
+    say "daemon off; pid $scratch/nginx.pid; events {} http {"
+    for site in client_body proxy fastcgi uwsgi scgi; do say "${site}_temp_path $scratch/nginx-$site;"; done
+    say "access_log off;"
+    for site; do
+      sed -e "s/listen 443/listen 127.0.0.2:443/; s/plumbline.example.com/${site%:*}.corp.test/; s/:8080/:${site#*:}/" \
+        -e "s|/etc/.*/fullchain.pem|$scratch/corp.crt|; s|/etc/.*/privkey.pem|$scratch/corp.key|" current/host/nginx.conf
+    done
+    say "}"
+  } >nginx.conf
+  start nginx nginx -e stderr -c "$scratch/nginx.conf"
+  nginx=$!
+}
+
+# `limit_bodies SIZE` reloads nginx with that client_max_body_size.
+limit_bodies() {
+  sed -i "s/client_max_body_size .*/client_max_body_size $1;/" nginx.conf
+  kill -HUP "$nginx"
+}
+
 start_proxy() {
   printf '%s\n' "Listen 127.0.0.1" "Port 3128" "ConnectPort 443" "BasicAuth plumbline $(<secrets/proxy)" "LogLevel Connect" >secrets/proxy.conf
   start proxy unshare --mount sh -c 'mount --bind proxy-hosts /etc/hosts && exec tinyproxy -d -c secrets/proxy.conf'
-  export HTTPS_PROXY NO_PROXY=plumbline.corp.test,staging.corp.test,login.corp.test,s3.corp.test,vault.corp.test
+  export HTTPS_PROXY NO_PROXY=plumbline.corp.test,replicated.corp.test,staging.corp.test,login.corp.test,s3.corp.test,vault.corp.test
   HTTPS_PROXY=http://plumbline:$(<secrets/proxy)@proxy.corp.test:3128
 }
 

@@ -14,7 +14,7 @@ if [ -z "${TARBALL:-}" ]; then
 fi
 export TARBALL
 use_node
-use_tool terraform caddy firefox geckodriver gitea mailpit seaweedfs tinyproxy vault
+use_tool terraform caddy firefox geckodriver gitea mailpit nginx seaweedfs tinyproxy vault
 infra/scripts/ui.sh build
 export_tool PLUMBLINE_TEST_OIDC_PROVIDER oidc-provider
 export_tool PLUMBLINE_TEST_VAULT_PROVIDER vault-provider
