@@ -121,22 +121,24 @@ async fn settle(deps: &Deps, known: &Known, blocked_at: Option<DateTime<Utc>>) -
         let loss = compare(deps, known, blocked_at.is_some()).await?;
         if let Some(reason) = loss.reason() {
             // First, because after `block` nothing else keeps its plan from being applied again.
-            end_active_run(deps, known, &loss, &reason).await?;
+            end_runs(deps, known, &loss, &reason).await?;
             block(deps, known, &loss, &reason).await?;
         }
     }
     Ok(store::set_compared(&deps.db.conn().await?, known, blocked_at).await?)
 }
 
-async fn end_active_run(deps: &Deps, known: &Known, loss: &Loss, reason: &str) -> Result<(), RunError> {
-    let Some(id) = known.active_run_id else { return Ok(()) };
+/// The block names the lost apply's run, if the database has it, so that its plan tells what may exist.
+async fn end_runs(deps: &Deps, known: &Known, loss: &Loss, reason: &str) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    runs::tasks::lock_subject(&tx, id).await?;
-    if loss.apply.as_ref().is_some_and(|marker| marker.run_id == id) {
-        runs::tasks::block_unless_begun(&tx, id, reason).await?;
+    if let Some(marker) = &loss.apply {
+        runs::tasks::lock_subject(&tx, marker.run_id).await?;
+        runs::tasks::block_unless_begun(&tx, marker.run_id, reason).await?;
     }
-    runs::service::cancel_unless_ended(&tx, deps, Actor::System, id, reason).await?;
+    if let Some(id) = known.active_run_id {
+        runs::service::cancel_unless_ended(&tx, deps, Actor::System, id, reason).await?;
+    }
     Ok(tx.commit().await?)
 }
 

@@ -282,7 +282,7 @@ async fn a_crashed_repeated_or_refused_write_blocks_nothing_and_a_lost_write_of_
 
 #[tokio::test]
 async fn a_lost_apply_is_found_without_another_one_and_before_its_state_is_exported_or_deleted() {
-    for first in ["sweep", "export", "delete", "quarantine"] {
+    for first in ["sweep", "cancel", "export", "delete", "quarantine"] {
         let world = world().await;
         let path = format!("workspaces/{}", world.workspace);
         let mut story =
@@ -295,6 +295,11 @@ async fn a_lost_apply_is_found_without_another_one_and_before_its_state_is_expor
 
         match first {
             "sweep" => reconcile(&world).await,
+            "cancel" => {
+                let run = world.get("runs").await.1["items"][0]["id"].take();
+                world.post(&format!("runs/{}/cancel", run.as_str().unwrap()), json!({})).await;
+                reconcile(&world).await;
+            }
             "export" => assert_ne!(world.get("current-states").await.1["items"][0]["doubts"], json!([])),
             "delete" => {
                 let token = world.plane.login(ADMIN_EMAIL).await;

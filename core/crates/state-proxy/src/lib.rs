@@ -27,11 +27,11 @@ mod upstream;
 
 pub use adopting::adopt_file;
 #[doc(hidden)]
-#[doc(hidden)]
 pub use body_check::check_body_size;
 pub use delivery::Delivery;
 pub use digests::{Digests, digests};
 pub use facts::{StateFileFacts, check_file};
+#[doc(hidden)]
 pub use lock_check::check_lock;
 pub use locks::{give_lock_back, has_unlock_route, take_lock};
 #[doc(hidden)]
