@@ -211,6 +211,7 @@ check_ledger() {
 }
 
 test_failovers() {
+  # shellcheck disable=SC2034 # installation.sh reads `release`.
   local seed release=current PLUMB_SERVER=https://replicated.corp.test
   export PLUMB_SERVER
   # For the figures, while the output of commands goes to a file.
@@ -226,6 +227,7 @@ test_failovers() {
   step "Fail over $FAILOVERS times with seeded delays"
   for seed in $(seq "$FAILOVERS"); do fail_over_at_random "$seed"; done >>replicated-plumb.log
   check_ledger >>replicated-plumb.log
+  # shellcheck disable=SC2154 # installation.sh sets it.
   stop_process "${servers[replicated]}"
   signal_node KILL "$standby"
   signal_node KILL "$primary"
