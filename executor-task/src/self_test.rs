@@ -36,9 +36,9 @@ const LOG_BYTES_MAX: u64 = 64 << 10;
 
 /// `$1` is a file name.
 const WRITE_FILE: &str = r#"echo test >"$1" && read -r line <"$1" && rm "$1" && [ "$line" = test ]"#;
-/// `$1` is a program.
+/// `$1` is a program. Checkov does not start without `HOME`, because a run's user has no entry in `/etc/passwd`.
 const PRINT_VERSION: &str =
-    r#"CKV_SKIP_PACKAGE_UPDATE_CHECK=true INFRACOST_SKIP_UPDATE_CHECK=true "$1" --version"#;
+    r#"HOME=$PWD CKV_SKIP_PACKAGE_UPDATE_CHECK=true INFRACOST_SKIP_UPDATE_CHECK=true "$1" --version"#;
 /// `$1` is the run's user ID, and `$2` the supervisor's directory.
 const CHECK_USER: &str = r#"
 [ "$(id -u)" = "$1" ] || { echo "programs run as user $(id -u), not $1"; exit 1; }
