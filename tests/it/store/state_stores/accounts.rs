@@ -87,7 +87,7 @@ async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
 
     let path = format!("workspaces/{}?force=true", world.backend.workspace);
     assert_eq!(world.api("DELETE", &path, None).await.0, StatusCode::NO_CONTENT);
-    assert_eq!(sweep().await, 1, "a deleted workspace's state waits for its period");
+    assert_eq!(sweep().await, 2, "a deleted workspace's state and names wait for their period");
     world.backend.plane.advance(std::time::Duration::from_hours(8 * 24)).await;
     assert_eq!(sweep().await, 0);
     assert!(world.cloud.keys("states-one").is_empty());
