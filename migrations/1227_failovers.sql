@@ -11,6 +11,8 @@ ALTER TABLE workspaces
 -- The start time of the Postgres server that recorded it.
 ALTER TABLE state_versions ADD COLUMN server_started_at timestamptz NOT NULL DEFAULT pg_postmaster_start_time();
 
+-- The column is new and nullable, so no client needs its default.
+-- squawk-ignore ban-drop-default
 ALTER TABLE workspaces ALTER COLUMN states_reported_until DROP DEFAULT;
 
 CREATE INDEX workspaces_blocked ON workspaces (id) WHERE blocked_at IS NOT NULL;
