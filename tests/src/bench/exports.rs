@@ -46,6 +46,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
 }
 
 /// Returns the seconds, and the peak memory in MB.
+#[expect(clippy::disallowed_methods, reason = "it samples the memory of a running process")]
 fn export(server: &Server, key: &str, count: usize) -> anyhow::Result<[f64; 2]> {
     let directory = tempfile::tempdir()?;
     let mut plumb = Command::new(plumbline_tests::bin("plumb"));
