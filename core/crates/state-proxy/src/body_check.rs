@@ -10,7 +10,7 @@ const BODY_MIB: usize = 4;
 
 /// Writes a body that is no state. It has arrived if the refusal is the server's own.
 pub async fn check_body_size(upstream: &dyn Upstream) -> Result<(), String> {
-    let call = Call::new(Method::PUT, "").body(vec![b' '; BODY_MIB << 20].into());
+    let call = Call::new(Method::PUT, "").body(vec![b' '; BODY_MIB << 20].into()).closing_connection();
     let cause = match upstream.send(&call).await {
         Ok(Err(refusal)) => match serde_json::from_slice::<Value>(&refusal.body) {
             Ok(problem) if problem["type"].is_string() => return Ok(()),

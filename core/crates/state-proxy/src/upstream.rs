@@ -24,11 +24,19 @@ pub struct Call {
     pub(crate) body: Option<Bytes>,
     content_md5: Option<String>,
     timeout: Duration,
+    closes_connection: bool,
 }
 
 impl Call {
     pub(crate) fn new(method: Method, path: impl Into<String>) -> Self {
-        Self { method, path: path.into(), body: None, content_md5: None, timeout: CALL_TIMEOUT }
+        Self {
+            method,
+            path: path.into(),
+            body: None,
+            content_md5: None,
+            timeout: CALL_TIMEOUT,
+            closes_connection: false,
+        }
     }
 
     pub(crate) fn body(mut self, json: Bytes) -> Self {
@@ -46,6 +54,12 @@ impl Call {
         self
     }
 
+    /// For a body that may be refused unread, which breaks the connection for the next request.
+    pub(crate) fn closing_connection(mut self) -> Self {
+        self.closes_connection = true;
+        self
+    }
+
     /// Writes all but method, address and credentials into a request.
     pub fn fill(&self, mut request: RequestBuilder) -> RequestBuilder {
         if let Some(body) = &self.body {
@@ -53,6 +67,9 @@ impl Call {
         }
         if let Some(md5) = &self.content_md5 {
             request = request.header("content-md5", md5);
+        }
+        if self.closes_connection {
+            request = request.header("connection", "close");
         }
         request.timeout(self.timeout)
     }
