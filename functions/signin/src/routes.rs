@@ -18,7 +18,7 @@ use crate::Signin;
 use crate::answers::{Asker, redirect};
 use crate::cookie::{self, Begun};
 
-/// The error codes of RFC 6749 that are no decision about the user. The audit log gets them as the reason.
+/// The error codes of OAuth and OpenID Connect that are no decision about the user. The audit log gets them as the reason.
 const FAULTS: [&str; 15] = [
     "account_selection_required",
     "consent_required",
