@@ -27,8 +27,11 @@ END $$;
 CREATE TRIGGER release_apply_marker AFTER DELETE ON workspaces
     FOR EACH ROW WHEN (OLD.applies_begun > 0) EXECUTE FUNCTION release_apply_marker();
 
--- When its executor last reported that the server does not accept its state.
-ALTER TABLE runs ADD COLUMN state_unsaved_at timestamptz;
+ALTER TABLE runs
+    -- When its executor last reported that the server does not accept its state.
+    ADD COLUMN state_unsaved_at timestamptz,
+    -- Whether its apply may have changed more than it reported, so that it blocked its workspace.
+    ADD COLUMN is_apply_unknown boolean NOT NULL DEFAULT false;
 
 -- The readiness check writes this row.
 CREATE TABLE readiness_checks (

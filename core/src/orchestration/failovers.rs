@@ -95,8 +95,8 @@ pub async fn note_unsaved_state(deps: &Deps, caller: &ExecutorCaller) -> Result<
 pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
     let due = store::list_due(&deps.db.conn().await?, None, sweep_failures::limit(BATCH)).await?;
     let mut compared = 0;
-    for (known, blocked_at) in due {
-        let work = Box::pin(settle(deps, &known, blocked_at));
+    for known in due {
+        let work = Box::pin(settle(deps, &known));
         compared +=
             usize::from(sweep_failures::attempt(format!("workspace {}", known.id), work).await.is_some());
     }
@@ -107,36 +107,41 @@ pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
 #[plumbline_macros::boxed]
 pub async fn compare_now(deps: &Deps, ids: &[WorkspaceId]) -> Result<bool, RunError> {
     let due = store::list_due(&deps.db.conn().await?, Some(ids), i64::MAX).await?;
-    for (known, blocked_at) in &due {
-        Box::pin(settle(deps, known, *blocked_at)).await?;
+    for known in &due {
+        Box::pin(settle(deps, known)).await?;
     }
     Ok(!due.is_empty())
 }
 
-async fn settle(deps: &Deps, known: &Known, blocked_at: Option<DateTime<Utc>>) -> Result<(), RunError> {
-    if compare(deps, known, blocked_at.is_some()).await?.reason().is_some() {
+async fn settle(deps: &Deps, known: &Known) -> Result<(), RunError> {
+    if compare(deps, known, known.blocked_at.is_some()).await?.reason().is_some() {
         // An apply or a write may have begun since the workspace was listed.
         let again = store::list_due(&deps.db.conn().await?, Some(&[known.id]), 1).await?;
-        let Some((known, blocked_at)) = again.first() else { return Ok(()) };
-        let loss = compare(deps, known, blocked_at.is_some()).await?;
+        let Some(known) = again.first() else { return Ok(()) };
+        let loss = compare(deps, known, known.blocked_at.is_some()).await?;
         if let Some(reason) = loss.reason() {
             // First, because after `block` nothing else keeps its plan from being applied again.
-            end_runs(deps, known, &loss, &reason).await?;
+            end_runs(deps, loss.apply.as_ref(), known.active_run_id, &reason).await?;
             block(deps, known, &loss, &reason).await?;
         }
     }
-    Ok(store::set_compared(&deps.db.conn().await?, known, blocked_at).await?)
+    Ok(store::set_compared(&deps.db.conn().await?, known).await?)
 }
 
 /// The block names the lost apply's run, if the database has it, so that its plan tells what may exist.
-async fn end_runs(deps: &Deps, known: &Known, loss: &Loss, reason: &str) -> Result<(), RunError> {
+pub(super) async fn end_runs(
+    deps: &Deps,
+    lost: Option<&Marker>,
+    active: Option<RunId>,
+    reason: &str,
+) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    if let Some(marker) = &loss.apply {
+    if let Some(marker) = lost {
         runs::tasks::lock_subject(&tx, marker.run_id).await?;
         runs::tasks::block_unless_begun(&tx, marker.run_id, reason).await?;
     }
-    if let Some(id) = known.active_run_id {
+    if let Some(id) = active {
         runs::service::cancel_unless_ended(&tx, deps, Actor::System, id, reason).await?;
     }
     Ok(tx.commit().await?)

@@ -18,6 +18,7 @@ pub(super) struct Known {
     pub(super) is_server_new: bool,
     server_started_at: DateTime<Utc>,
     pub(super) active_run_id: Option<RunId>,
+    pub(super) blocked_at: Option<DateTime<Utc>>,
     /// Whether the apply of the given run has begun.
     pub(super) has_begun: bool,
 }
@@ -39,16 +40,25 @@ fn known(row: &Row) -> Known {
         is_server_new,
         server_started_at,
         active_run_id,
+        blocked_at,
         has_begun,
         ..row
     })
 }
 
-const FIND: &str = "
-    SELECT id, business_unit_id, kind = 'helm' AS is_helm, applies_begun, states_reported_until, active_run_id,
-        compared_server_at <> pg_postmaster_start_time() AS is_server_new, pg_postmaster_start_time() AS server_started_at,
-        EXISTS (SELECT FROM runs WHERE id = $2 AND apply_begun_at IS NOT NULL) AS has_begun
-    FROM workspaces WHERE id = $1";
+macro_rules! select_known {
+    ($rest:literal) => {
+        concat!(
+            "SELECT id, business_unit_id, kind = 'helm' AS is_helm, applies_begun, states_reported_until, active_run_id, blocked_at,
+                compared_server_at <> pg_postmaster_start_time() AS is_server_new, pg_postmaster_start_time() AS server_started_at, ",
+            $rest
+        )
+    };
+}
+
+const FIND: &str = select_known!(
+    "EXISTS (SELECT FROM runs WHERE id = $2 AND apply_begun_at IS NOT NULL) AS has_begun FROM workspaces WHERE id = $1"
+);
 
 pub(super) async fn find(
     query: &impl Query,
@@ -68,40 +78,36 @@ pub(super) async fn find_begun(query: &impl Query, caller: &ExecutorCaller) -> R
     Ok(query.query_opt(FIND_BEGUN, &[&caller.run_id, &caller.executor_id]).await?.map(|row| row.get(0)))
 }
 
-// A writer that is still at work has files that are about to become versions. During a pause, `after-restore` compares.
-const LIST_DUE: &str = "
-    SELECT id, business_unit_id, kind = 'helm' AS is_helm, applies_begun, states_reported_until, active_run_id, blocked_at,
-        compared_server_at <> pg_postmaster_start_time() AS is_server_new, pg_postmaster_start_time() AS server_started_at, true AS has_begun
-    FROM workspaces w
+// A writer that is still at work has files that are about to become versions. The sweep ($3) waits during a pause, which may be
+// that of a restore: `after-restore` must find the losses to report them.
+const LIST_DUE: &str = select_known!(
+    "true AS has_begun FROM workspaces w
     WHERE ($3 OR id = ANY ($1))
       AND (blocked_at IS NOT NULL AND blocked_run_id IS NOT NULL AND blocked_at IS DISTINCT FROM compared_block_at
            OR compared_server_at <> pg_postmaster_start_time()
-              AND NOT EXISTS (SELECT FROM launch_budget WHERE paused_at IS NOT NULL)
+              AND NOT EXISTS (SELECT FROM launch_budget WHERE $3 AND paused_at IS NOT NULL)
               AND NOT EXISTS (SELECT FROM tfstates t WHERE t.workspace_id = w.id AND t.lock_id IS NOT NULL)
               AND NOT EXISTS (SELECT FROM tasks t WHERE t.subject_id = w.active_run_id AND t.kind = 'run_apply' AND t.status = 'running'))
-    ORDER BY blocked_at IS NULL, id LIMIT $2";
+    ORDER BY blocked_at IS NULL, id LIMIT $2"
+);
 
-/// The workspaces that were not compared since an apply blocked them, or since Postgres started. With their `blocked_at`.
+/// The workspaces that were not compared since an apply blocked them, or since Postgres started.
 pub(super) async fn list_due(
     query: &impl Query,
     among: Option<&[WorkspaceId]>,
     limit: i64,
-) -> Result<Vec<(Known, Option<DateTime<Utc>>)>, DbError> {
+) -> Result<Vec<Known>, DbError> {
     let rows =
         query.query(LIST_DUE, &[&among.unwrap_or_default().to_vec(), &limit, &among.is_none()]).await?;
-    Ok(rows.iter().map(|row| (known(row), row.get("blocked_at"))).collect())
+    Ok(rows.iter().map(known).collect())
 }
 
 // If the database has failed over since it was read, the row stays due.
 const SET_COMPARED: &str =
     "UPDATE workspaces SET compared_block_at = $2, compared_server_at = $3 WHERE id = $1";
 
-pub(super) async fn set_compared(
-    query: &impl Query,
-    known: &Known,
-    blocked_at: Option<DateTime<Utc>>,
-) -> Result<(), DbError> {
-    query.execute(SET_COMPARED, &[&known.id, &blocked_at, &known.server_started_at]).await.map(drop)
+pub(super) async fn set_compared(query: &impl Query, known: &Known) -> Result<(), DbError> {
+    query.execute(SET_COMPARED, &[&known.id, &known.blocked_at, &known.server_started_at]).await.map(drop)
 }
 
 const SET_REPORTED: &str = "

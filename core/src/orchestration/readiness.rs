@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::readiness_store as store;
+use super::{readiness_store as store, stored_objects};
 use crate::Deps;
 use crate::platform::db::{DbError, pending_migrations};
 
@@ -24,7 +24,7 @@ pub enum NotReady {
     #[error("The object store cannot be read.")]
     ObjectStore,
     /// It is another store, such as an empty volume.
-    #[error("The object store lacks the newest states.")]
+    #[error("The object store lacks the states.")]
     States,
 }
 
@@ -41,20 +41,18 @@ pub async fn check_database(deps: &Deps) -> Result<(), NotReady> {
     tokio::time::timeout(TIMEOUT, check).await.map_err(|elapsed| DbError::Unavailable(elapsed.into()))?
 }
 
-/// Looks up the newest states, until it finds one.
+/// Reads a state, or looks up an absent object if there is none.
 #[plumbline_macros::boxed]
 pub async fn check_object_store(deps: &Deps) -> Result<(), NotReady> {
-    let keys = store::list_newest_states(&deps.db.conn().await?).await?;
-    let has_any = async {
-        for key in &keys {
-            if deps.blobs.size(key).await?.is_some() {
-                return Ok(true);
-            }
+    let keys = super::store::sample_states(&deps.db.conn().await?).await?;
+    let has_none = async {
+        if keys.is_empty() {
+            deps.blobs.size(ABSENT_KEY).await?;
         }
-        deps.blobs.size(ABSENT_KEY).await.map(|_| keys.is_empty())
+        stored_objects::has_none(deps, &keys).await
     };
-    let cause = match tokio::time::timeout(TIMEOUT, has_any).await {
-        Ok(Ok(has_any)) => return if has_any { Ok(()) } else { Err(NotReady::States) },
+    let cause = match tokio::time::timeout(TIMEOUT, has_none).await {
+        Ok(Ok(has_none)) => return if has_none { Err(NotReady::States) } else { Ok(()) },
         Ok(Err(error)) => error.to_string(),
         Err(elapsed) => elapsed.to_string(),
     };

@@ -245,7 +245,10 @@ async fn check_workspace(
     let detail = format!("run {}", lost.run_id);
     let reason = format!("{PAUSE_REASON}, and {detail} has begun to apply since");
     let place = (workspace.business_unit_id, known.id);
-    let is_new = block(deps, ctx.actor.clone(), place, &reason, (None, Some(lost.number))).await?;
+    failovers::end_runs(deps, Some(&lost), None, &reason).await.map_err(RunError::into_db)?;
+    block(deps, ctx.actor.clone(), place, &reason, (None, Some(lost.number))).await?;
+    let is_unverified = |one: &RestoreFinding| one.kind == RestoreFindingKind::StateUnverified;
+    let is_new = known.blocked_at.is_none() && found.as_ref().is_none_or(is_unverified);
     Ok(if is_new { Some(finding(RestoreFindingKind::ApplyLost, workspace, detail)) } else { found })
 }
 
@@ -285,14 +288,14 @@ async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option
     Ok(Some(finding(kind, workspace, detail)))
 }
 
-/// Blocks a workspace for a newer or missing state, or for the apply with this number. Returns whether it was not blocked.
+/// Blocks a workspace for a newer or missing state, or for the apply with this number.
 pub(super) async fn block(
     deps: &Deps,
     actor: Actor,
     (unit, id): (BusinessUnitId, WorkspaceId),
     reason: &str,
     (state_key, apply): (Option<&str>, Option<i64>),
-) -> Result<bool, DbError> {
+) -> Result<(), DbError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     // Also if a lost apply has already blocked the workspace.
@@ -300,14 +303,13 @@ pub(super) async fn block(
     if state_key.is_some() {
         store::set_newer_state(&tx, id, state_key).await?;
     }
-    let is_new = workspaces::service::block_without_run(&tx, id, reason).await?;
-    if is_new {
+    if workspaces::service::block_without_run(&tx, id, reason).await? {
         let details = json!({ "reason": reason });
         let entry = audit::Entry::new(Some(unit), actor, Action::WorkspaceBlock, "workspace", id, details)
             .in_workspace(id);
         audit::service::record(&tx, &entry).await?;
     }
-    tx.commit().await.map(|()| is_new)
+    tx.commit().await
 }
 
 fn finding(kind: RestoreFindingKind, of: &Named, detail: String) -> RestoreFinding {

@@ -75,13 +75,21 @@ pub async fn find_unit(query: &impl Query, id: Uuid) -> Result<Option<String>, D
 }
 
 // Of all business units. The oldest too, because a restored store can be older than the database.
-const SAMPLE: &str = "
-    (SELECT key FROM state_versions WHERE store_id IS NULL AND expired_at IS NULL ORDER BY id DESC LIMIT 10)
-    UNION ALL (SELECT key FROM blobs WHERE committed_at IS NOT NULL ORDER BY id DESC LIMIT 10)
-    UNION ALL (SELECT key FROM state_versions WHERE store_id IS NULL AND expired_at IS NULL ORDER BY id LIMIT 10)
+const SAMPLE_STATES: &str = "
+    SELECT key FROM (
+        (SELECT key, store_id, expired_at FROM state_versions ORDER BY id DESC LIMIT 10)
+        UNION ALL (SELECT key, store_id, expired_at FROM state_versions ORDER BY id LIMIT 10)) AS ends
+    WHERE store_id IS NULL AND expired_at IS NULL";
+const SAMPLE_BLOBS: &str = "
+    (SELECT key FROM blobs WHERE committed_at IS NOT NULL ORDER BY id DESC LIMIT 10)
     UNION ALL (SELECT key FROM blobs WHERE committed_at IS NOT NULL ORDER BY id LIMIT 10)";
 
-/// The keys of some objects that the installation's object store should have.
-pub(super) async fn sample_keys(query: &impl Query) -> Result<Vec<String>, DbError> {
-    Ok(query.query(SAMPLE, &[]).await?.iter().map(|row| row.get("key")).collect())
+/// The keys of some states that the installation's object store should have.
+pub(super) async fn sample_states(query: &impl Query) -> Result<Vec<String>, DbError> {
+    Ok(query.query(SAMPLE_STATES, &[]).await?.iter().map(|row| row.get("key")).collect())
+}
+
+/// The same for the objects of runs.
+pub(super) async fn sample_blobs(query: &impl Query) -> Result<Vec<String>, DbError> {
+    Ok(query.query(SAMPLE_BLOBS, &[]).await?.iter().map(|row| row.get("key")).collect())
 }

@@ -282,7 +282,7 @@ async fn a_crashed_repeated_or_refused_write_blocks_nothing_and_a_lost_write_of_
 
 #[tokio::test]
 async fn a_lost_apply_is_found_without_another_one_and_before_its_state_is_exported_or_deleted() {
-    for first in ["sweep", "cancel", "export", "delete", "quarantine"] {
+    for first in ["sweep", "cancel", "recovery", "export", "delete", "quarantine"] {
         let world = world().await;
         let path = format!("workspaces/{}", world.workspace);
         let mut story =
@@ -300,7 +300,15 @@ async fn a_lost_apply_is_found_without_another_one_and_before_its_state_is_expor
                 world.post(&format!("runs/{}/cancel", run.as_str().unwrap()), json!({})).await;
                 reconcile(&world).await;
             }
-            "export" => assert_ne!(world.get("current-states").await.1["items"][0]["doubts"], json!([])),
+            "recovery" => drop(recover(&world.plane).await),
+            "export" => {
+                world
+                    .run_sql(
+                        "UPDATE launch_budget SET paused_at = now(), paused_by = 'a', pause_reason = 'b'",
+                    )
+                    .await;
+                assert_ne!(world.get("current-states").await.1["items"][0]["doubts"], json!([]));
+            }
             "delete" => {
                 let token = world.plane.login(ADMIN_EMAIL).await;
                 let (_, _, refusal) =
@@ -312,16 +320,34 @@ async fn a_lost_apply_is_found_without_another_one_and_before_its_state_is_expor
             }
         }
 
+        // The recovery ends all sessions.
+        let world = WorkspaceFixture { token: world.plane.login(ADMIN_EMAIL).await, ..world };
         let run = world.get("runs").await.1["items"][0].take();
         assert_eq!(
             (&run["status"], &run["id"]),
             (&json!("cancelled"), &blocked(&world).await["run_id"]),
             "{first}"
         );
+        let unblock = json!({ "note": "checked", "discard_newer_state": true });
+        assert_eq!(world.post(&format!("{path}/unblock"), unblock).await.0, StatusCode::OK);
         let unrecorded =
             world.get(&format!("runs/{}/unrecorded-resources", run["id"].as_str().unwrap())).await.1;
         assert_eq!(unrecorded["items"].as_array().unwrap().len(), RESOURCES.len(), "{first}");
     }
+}
+
+#[tokio::test]
+async fn an_empty_apply_is_not_skipped_before_its_workspace_is_compared() {
+    let world = world().await;
+    change_server(&world).await;
+    let body = json!({ "workspace_id": world.workspace, "command": "apply",
+                       "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });
+    let run = world.post("runs", body).await.1;
+
+    FakeExecutor::start(&world.plane).await.plan(NO_CHANGES).await;
+
+    assert_eq!(world.status(run["id"].as_str().unwrap()).await, "applying");
+    assert_eq!(world.live_tasks("run_apply").await, 1);
 }
 
 #[tokio::test]

@@ -24,6 +24,7 @@ use plumbline_core::delivery::source_uploads::{self, SourceUpload};
 use plumbline_core::formats::ids::{RunId, SourceUploadId, UserId, WorkspaceId};
 use plumbline_core::formats::protocol::RunCommand;
 use plumbline_core::formats::runs::RunSelection;
+use plumbline_core::orchestration::failovers;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::grants::Operation;
 use plumbline_core::platform::page::{Page, PageRequest};
@@ -489,5 +490,8 @@ async fn list_unrecorded_resources(
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
 ) -> Result<Json<UnrecordedResources>, Problem> {
+    if let Ok(run) = runs::service::get(&deps, &ctx, id).await {
+        failovers::compare_now(&deps, &[run.workspace_id]).await?;
+    }
     Ok(Json(touched::unrecorded(&deps, &ctx, id).await?))
 }

@@ -275,8 +275,18 @@ async fn delete_workspace(
     Path(id): Path<WorkspaceId>,
     Query(query): Query<DeleteWorkspace>,
 ) -> Result<StatusCode, Problem> {
-    failovers::compare_now(&deps, &[id]).await?;
-    deletion::delete(&deps, &ctx, id, query.force).await?;
+    delete(&deps, &ctx, id, query.force).await
+}
+
+/// Deletes a workspace, after making sure that the database has not lost its latest state.
+pub(crate) async fn delete(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    force: bool,
+) -> Result<StatusCode, Problem> {
+    failovers::compare_now(deps, &[id]).await?;
+    deletion::delete(deps, ctx, id, force).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -7,7 +7,6 @@ use axum::http::{HeaderMap, StatusCode};
 use plumbline_core::Deps;
 use plumbline_core::formats::workspaces::StateBackend;
 use plumbline_core::formats::workspaces::tags::environment_of;
-use plumbline_core::orchestration::failovers;
 use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::business_units;
@@ -15,7 +14,7 @@ use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
 use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::writes::{self, Consent, Edit};
 use plumbline_core::targets::workspaces::{
-    NewWorkspace, StateWrites, Tool, Workspace, WorkspaceChange, WorkspaceKind, deletion, lookups, service,
+    NewWorkspace, StateWrites, Tool, Workspace, WorkspaceChange, WorkspaceKind, lookups, service,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -136,9 +135,7 @@ async fn delete<const FORCE: bool>(
     Caller(ctx): Caller,
     Located(id): Located,
 ) -> Result<StatusCode, Problem> {
-    failovers::compare_now(&deps, &[id]).await?;
-    deletion::delete(&deps, &ctx, id, FORCE).await?;
-    Ok(StatusCode::NO_CONTENT)
+    crate::routes::workspaces::delete(&deps, &ctx, id, FORCE).await
 }
 
 async fn delete_named<const FORCE: bool>(
@@ -147,9 +144,7 @@ async fn delete_named<const FORCE: bool>(
     Path((_, name)): Path<(String, String)>,
 ) -> Result<StatusCode, Problem> {
     let workspace = find_named(&deps, ctx.unit()?, ctx.workspaces(), &name).await?;
-    failovers::compare_now(&deps, &[workspace.id]).await?;
-    deletion::delete(&deps, &ctx, workspace.id, FORCE).await?;
-    Ok(StatusCode::NO_CONTENT)
+    crate::routes::workspaces::delete(&deps, &ctx, workspace.id, FORCE).await
 }
 
 async fn edit(

@@ -34,11 +34,17 @@ pub(crate) async fn created(
     Ok(rows.iter().map(|row| (row.get("address"), row.get("resource_id"))).collect())
 }
 
-const IS_BLOCKING: &str = "SELECT 1 FROM runs r JOIN workspaces w ON w.id = r.workspace_id AND w.blocked_run_id = r.id WHERE r.id = $1";
+const SET_UNKNOWN: &str = "UPDATE runs SET is_apply_unknown = true WHERE id = $1";
 
-/// Whether the run has blocked its workspace.
-pub(crate) async fn is_blocking(query: &impl Query, run: RunId) -> Result<bool, DbError> {
-    Ok(query.query_opt(IS_BLOCKING, &[&run]).await?.is_some())
+/// Records that the apply may have changed more than it reported.
+pub(crate) async fn set_unknown(query: &impl Query, run: RunId) -> Result<(), DbError> {
+    query.execute(SET_UNKNOWN, &[&run]).await.map(drop)
+}
+
+const IS_UNKNOWN: &str = "SELECT 1 FROM runs WHERE id = $1 AND is_apply_unknown";
+
+pub(crate) async fn is_unknown(query: &impl Query, run: RunId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_UNKNOWN, &[&run]).await?.is_some())
 }
 
 const IS_COMPARED: &str =

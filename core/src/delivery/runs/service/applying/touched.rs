@@ -88,11 +88,9 @@ pub async fn unrecorded(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<UnrecordedR
     let run = access::get(&conn, ctx, id, Operation::ReadState).await?;
     reading::record(&conn, &run.run, ctx, json!({ "unrecorded_resources": true })).await?;
     let mut created = BTreeMap::from_iter(store::touched::created(&conn, id).await?);
-    let is_lost = match run.apply_begun_at {
-        Some(_) => run.run.status_reason == Some(EndReason::Lost),
-        // The database has lost its start.
-        None => store::touched::is_blocking(&conn, id).await?,
-    };
+    // Earlier releases recorded only the reason.
+    let is_lost = (run.apply_begun_at.is_some() && run.run.status_reason == Some(EndReason::Lost))
+        || store::touched::is_unknown(&conn, id).await?;
     let views =
         if is_lost { store::artifacts::find(&conn, id, ArtifactKind::PlanViews).await? } else { None };
     let head = tfstates::service::find_head(&conn, run.run.workspace_id).await?;

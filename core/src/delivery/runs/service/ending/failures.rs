@@ -152,6 +152,7 @@ pub(crate) async fn block_unless_begun(tx: &Tx<'_>, id: RunId, reason: &str) -> 
 async fn block(tx: &Tx<'_>, run: &StoredRun, reason: &str) -> Result<(), RunError> {
     let reason = &external::explain_block(tx, run, reason).await?;
     workspaces::service::block(tx, run.run.workspace_id, run.run.id, reason).await?;
+    store::touched::set_unknown(tx, run.run.id).await?;
     let details = json!({"reason": reason});
     let unit = Some(run.run.business_unit_id);
     let entry =
