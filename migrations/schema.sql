@@ -2886,6 +2886,7 @@ CREATE TABLE runs (
     is_commit_unsynced boolean DEFAULT false NOT NULL,
     is_new_stack boolean DEFAULT false NOT NULL,
     state_unsaved_at timestamp with time zone,
+    is_apply_unknown boolean DEFAULT false NOT NULL,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),

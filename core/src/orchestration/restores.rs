@@ -26,6 +26,8 @@ use crate::targets::workspaces;
 /// Tasks, runs or workspaces per request. The states of a page are checked concurrently.
 const PAGE_ROWS: i64 = 25;
 const STORE_TIMEOUT: Duration = Duration::from_secs(15);
+/// Leaves time to check the state.
+const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE_REASON: &str = "the database was restored from a backup";
 const MAY_HAVE_RUN: &str = "the database was restored from a backup, and this operation may have run since";
 
@@ -232,20 +234,19 @@ async fn check_workspace(
 ) -> Result<Option<RestoreFinding>, DbError> {
     let known = failovers_store::find(&deps.db.conn().await?, WorkspaceId(workspace.id), None).await?;
     let Some(known) = known else { return Ok(None) };
-    let lost = tokio::time::timeout(STORE_TIMEOUT, failovers::find_lost_apply(deps, &known));
-    let (found, lost) = tokio::join!(Box::pin(check_state(deps, ctx, workspace)), lost);
     // If the marker cannot be read, the next apply compares it.
-    let Ok(Ok(Some(lost))) = lost else { return found };
-    let found = found?;
+    let lost = tokio::time::timeout(MARKER_TIMEOUT, failovers::find_lost_apply(deps, &known)).await;
+    let Ok(Ok(Some(lost))) = lost else { return Box::pin(check_state(deps, ctx, workspace)).await };
     // A release's next plan reads its cluster, and this recovery has ended the earlier plans.
     if known.is_helm {
         failovers_store::set_reported(&deps.db.conn().await?, known.id, Some(lost.number), None).await?;
-        return Ok(found);
+        return Ok(None);
     }
     let detail = format!("run {}", lost.run_id);
     let reason = format!("{PAUSE_REASON}, and {detail} has begun to apply since");
-    let place = (workspace.business_unit_id, known.id);
     failovers::end_runs(deps, Some(&lost), None, &reason).await.map_err(RunError::into_db)?;
+    let found = Box::pin(check_state(deps, ctx, workspace)).await?;
+    let place = (workspace.business_unit_id, known.id);
     block(deps, ctx.actor.clone(), place, &reason, (None, Some(lost.number))).await?;
     let is_unverified = |one: &RestoreFinding| one.kind == RestoreFindingKind::StateUnverified;
     let is_new = known.blocked_at.is_none() && found.as_ref().is_none_or(is_unverified);
