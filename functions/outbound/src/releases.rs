@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
 use plumbline_core::formats::protocol::instance_checks::{Health, RequiredObject, WatchedKind};
-use plumbline_core::formats::releases::running::{Autoscaled, Running};
+use plumbline_core::formats::releases::running::{Autoscaled, EditedPods, PodMeta, Running};
 use plumbline_core::formats::releases::{ReleaseName, availability, release_of, wants_pods};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::observations::{self, Observed};
@@ -182,7 +182,15 @@ impl Survey {
         let path = path_of("autoscaling/v2", "horizontalpodautoscalers");
         let listed = list(server, &path, "", Detail::Full, |one: Value| autoscaled.add(&one)).await;
         autoscaled.is_complete = listed.is_ok();
-        survey.running.values_mut().for_each(|running| running.ignore_autoscaled(&autoscaled));
+        let mut edited = EditedPods::default();
+        let add = |pod: Item<PodMeta>| edited.add(&pod.metadata);
+        if let Err(Failed(why)) = list(server, &path_of("v1", "pods"), "", Detail::Metadata, add).await {
+            errors.push(format!("cannot list pods, so an edited pod is not found: {why}"));
+        }
+        for running in survey.running.values_mut() {
+            running.ignore_autoscaled(&autoscaled);
+            running.add_edited(&edited);
+        }
         let mut unchecked = BTreeSet::new();
         for (WatchedKind { api_version, kind, plural }, releases) in kinds {
             if let Err(Failed(why)) = survey.add(server, api_version, kind, plural).await {

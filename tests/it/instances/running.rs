@@ -38,6 +38,11 @@ async fn old_pods_outside_changes_and_lost_pods_are_reported_until_they_are_corr
         live.kubectl(&format!("delete pods -l set={release}")).await;
         assert_eq!(expect(&live, &id, &[]).await, "up_to_date");
 
+        live.kubectl(&format!("set image pod/{release}-0 db=db:hotfix")).await;
+        assert_eq!(expect(&live, &id, &["pods_outdated"]).await, "needs_attention");
+        live.kubectl(&format!("delete pod {release}-0")).await;
+        assert_eq!(expect(&live, &id, &[]).await, "up_to_date");
+
         live.kubectl(&format!("set image deployment/{release} web=web:hotfix")).await;
         live.kubectl(&format!("set env deployment/{release} HOTFIX=1")).await;
         assert_eq!(expect(&live, &id, &["changed_elsewhere"]).await, "needs_attention");

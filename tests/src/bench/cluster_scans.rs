@@ -103,7 +103,7 @@ async fn fill(cluster: &Cluster, directory: &Path, count: i32) -> anyhow::Result
 }
 
 /// The revision and the workload of a release.
-fn objects(number: i32) -> [Value; 2] {
+fn objects(number: i32) -> [Value; 3] {
     let name = format!("web-{number}");
     let labels = json!({ "owner": "helm", "name": name, "status": "deployed", "version": "1" });
     let revision = json!({ "name": format!("sh.helm.release.v1.{name}.v1"), "labels": labels });
@@ -114,9 +114,16 @@ fn objects(number: i32) -> [Value; 2] {
     let env =
         Vec::from_iter((0..20).map(|at| json!({ "name": format!("SETTING_{at}"), "value": "a value" })));
     let pod = json!({ "metadata": { "labels": { "app": name } }, "spec": { "containers": [{ "name": "web", "image": "web:1", "env": env }] } });
+    let settings = serde_json::Map::from_iter((0..20).map(|at| {
+        (format!(r#"k:{{"name":"SETTING_{at}"}}"#), json!({ ".": {}, "f:name": {}, "f:value": {} }))
+    }));
+    let fields = json!({ "f:spec": { "f:containers": { r#"k:{"name":"web"}"#: { "f:env": settings, "f:image": {}, "f:name": {} } } } });
+    let manager = json!({ "manager": "kube-controller-manager", "operation": "Update", "fieldsType": "FieldsV1", "fieldsV1": fields });
+    let live = json!({ "apiVersion": "v1", "kind": "Pod", "metadata": { "name": name, "managedFields": [manager] }, "spec": pod["spec"] });
     let spec = json!({ "replicas": 1, "selector": { "matchLabels": { "app": name } }, "template": pod });
     [
         json!({ "apiVersion": "v1", "kind": "Secret", "metadata": revision }),
         json!({ "apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec }),
+        live,
     ]
 }

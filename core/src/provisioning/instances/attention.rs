@@ -92,10 +92,7 @@ fn describe(
         // New pods could start a faulty version.
         "pods_outdated" if found.rollout == RolloutState::Halted || found.needs_upgrade => (
             "Its pods do not run its installed version".to_owned(),
-            (
-                "Do not replace them before the rollout has resumed and upgraded the instance.".to_owned(),
-                None,
-            ),
+            ("Do not replace them before the rollout has upgraded the instance.".to_owned(), None),
         ),
         "pods_outdated" => (
             format!("It does not run its installed version: {detail}"),

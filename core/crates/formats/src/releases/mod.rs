@@ -10,6 +10,7 @@ mod claim_uses;
 mod claims;
 mod commands;
 mod document;
+mod edited_pods;
 mod estimate;
 mod expectation;
 mod fields;

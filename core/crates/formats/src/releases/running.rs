@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::additions::has_edited_pod_spec;
+pub use super::edited_pods::PodMeta;
 use super::fields::{list, name, text};
 use super::health::{degraded, outdated, pod_counts};
 use super::manifest::Manifest;
@@ -40,6 +41,19 @@ impl Autoscaled {
         let (target, namespace) =
             (&autoscaler["spec"]["scaleTargetRef"], &autoscaler["metadata"]["namespace"]);
         self.targets.insert(key(text(&target["kind"]), text(namespace), text(&target["name"])));
+    }
+}
+
+/// A pod with an edited image, for each workload that has one.
+#[derive(Debug, Default)]
+pub struct EditedPods(BTreeMap<String, String>);
+
+impl EditedPods {
+    /// Adds a live pod, if it was edited.
+    pub fn add(&mut self, pod: &PodMeta) {
+        self.0.extend(
+            pod.edited_workload().map(|(kind, name)| (key(kind, &pod.namespace, name), pod.name.clone())),
+        );
     }
 }
 
@@ -97,6 +111,16 @@ impl Running {
         self.may_be_autoscaled = !autoscaled.is_complete;
         let scaled = self.workloads.iter_mut().filter(|(key, _)| autoscaled.targets.contains(*key));
         scaled.for_each(|(_, one)| one.replicas = None);
+    }
+
+    /// Counts an edited pod as outdated, because only its replacement restores it.
+    pub fn add_edited(&mut self, pods: &EditedPods) {
+        for (key, workload) in &mut self.workloads {
+            let edited = pods.0.get(key).map(|pod| {
+                format!("{key}: the image of the pod {pod} was edited; delete that pod with kubectl")
+            });
+            workload.outdated = workload.outdated.take().or(edited);
+        }
     }
 
     /// Leaves out the replicas that the chart does not set, because no upgrade would reset them.
@@ -204,6 +228,30 @@ mod tests {
         let mut running = Running { revision: 2, ..Running::default() };
         running.add("StatefulSet", &set);
         running
+    }
+
+    #[test]
+    fn a_pod_is_outdated_only_if_its_creator_has_lost_its_image() {
+        let manager = |fields: Value| json!({ "fieldsV1": { "f:spec": { "f:containers": { r#"k:{"name":"db"}"#: fields } } } });
+        let (both, name, image) =
+            (json!({ "f:name": {}, "f:image": {} }), json!({ "f:name": {} }), json!({ "f:image": {} }));
+        for (owner, managers, is_outdated) in [
+            ("db", vec![manager(both.clone()), json!({ "fieldsV1": { "f:status": {} } })], false),
+            ("db", vec![manager(name.clone()), manager(image.clone())], true),
+            ("db", vec![manager(name.clone()), manager(both)], true),
+            ("other", vec![manager(name), manager(image)], false),
+        ] {
+            let owners = json!([{ "kind": "StatefulSet", "name": owner }]);
+            let pod = json!({ "namespace": "shop", "name": "db-0", "ownerReferences": owners, "managedFields": managers });
+            let (mut edited, mut now) = (EditedPods::default(), running(&[]));
+            edited.add(&serde_json::from_value(pod.clone()).unwrap());
+            now.add_edited(&edited);
+            assert_eq!(
+                now.compare(None).outdated.is_some_and(|text| text.contains("pod db-0")),
+                is_outdated,
+                "{pod}"
+            );
+        }
     }
 
     #[test]
