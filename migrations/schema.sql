@@ -1241,6 +1241,20 @@ CREATE TABLE aws_accounts (
     CONSTRAINT aws_accounts_unit UNIQUE (business_unit_id, id)
 );
 
+CREATE TABLE aws_prices (
+    id uuid DEFAULT gen_random_uuid() NOT NULL,
+    region text NOT NULL,
+    offer text NOT NULL,
+    published_on date,
+    prices jsonb,
+    error text,
+    is_listed boolean DEFAULT true NOT NULL,
+    due_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT aws_prices_check CHECK (((published_on IS NULL) = (prices IS NULL))),
+    CONSTRAINT aws_prices_pkey PRIMARY KEY (id),
+    CONSTRAINT aws_prices_region_offer_key UNIQUE (region, offer)
+);
+
 CREATE TABLE azure_subscriptions (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -1881,6 +1895,7 @@ CREATE TABLE installation (
     default_drift_interval_hours integer DEFAULT 24 NOT NULL,
     default_retention_enabled boolean DEFAULT true NOT NULL,
     root_key_ids text[] DEFAULT '{}'::text[] NOT NULL,
+    default_download_aws_prices boolean DEFAULT true NOT NULL,
     CONSTRAINT installation_id_check CHECK ((id = 1)),
     CONSTRAINT installation_pkey PRIMARY KEY (id)
 );

@@ -644,3 +644,10 @@ GRANT SELECT (synced_at) ON pull_requests TO plumbline_callback;
 GRANT SELECT, INSERT, UPDATE ON readiness_checks TO plumbline_api;
 -- A state file that awaits its removal is not one that a failover has lost.
 GRANT SELECT (key) ON object_removals TO plumbline_callback;
+
+-- Executors run untrusted code, so the callback can only ask for prices.
+GRANT SELECT, INSERT, UPDATE ON aws_prices TO plumbline_api;
+GRANT SELECT, INSERT (region, offer) ON aws_prices TO plumbline_callback;
+GRANT SELECT, UPDATE ON aws_prices TO plumbline_outbound;
+GRANT SELECT, INSERT (region, offer), UPDATE (due_at), DELETE ON aws_prices TO plumbline_reconciler;
+GRANT SELECT (key, value) ON platform_config TO plumbline_callback;

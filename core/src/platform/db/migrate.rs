@@ -200,6 +200,7 @@ migrations! {
     1227 "failovers";
     1228 "state_ancestry";
     1229 "state_names";
+    1230 "aws_prices";
 }
 
 const CREATE_TABLE: &str = "
