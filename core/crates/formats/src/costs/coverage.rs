@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::model::{CostError, CostReport};
+use super::model::{CostError, CostReport, ResourceCost};
 use super::plan::{Fate, read_resources};
 
 /// The resources that the plan creates or changes and whose cost the report lacks in whole or in part: they have no price,
@@ -13,7 +13,11 @@ pub fn count_unpriced_changes(plan: &[u8], report: &CostReport) -> Result<usize,
         resources.iter().filter(|one| !matches!(one.fate, Fate::Stays | Fate::Goes | Fate::IsForgotten));
     let changed = BTreeSet::from_iter(may_add.map(|resource| resource.address.as_str()));
     let open = report.resources.iter().filter(|cost| cost.delta.is_none() || !cost.remarks.is_empty());
-    Ok(open.filter(|cost| changed.contains(cost.address.as_str())).count())
+    // A resource also gets more expensive if its template changes.
+    let may_rise = |cost: &&ResourceCost| {
+        cost.before.is_some_and(|before| cost.after.is_none_or(|after| after > before))
+    };
+    Ok(open.filter(|cost| changed.contains(cost.address.as_str()) || may_rise(cost)).count())
 }
 
 #[cfg(test)]
@@ -21,7 +25,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::costs::{Decimal, ResourceCost};
+    use crate::costs::Decimal;
 
     #[test]
     fn only_changes_that_may_add_to_the_bill_need_a_full_price() {

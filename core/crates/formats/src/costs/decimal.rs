@@ -34,6 +34,11 @@ impl Decimal {
         Self::rounded(self.0.checked_mul(factor.0)?)
     }
 
+    /// The product with `units / divisor`, rounded once.
+    pub(super) fn times_fraction(self, units: i64, divisor: i64) -> Option<Self> {
+        Self::rounded(self.0.checked_mul(units.into())?.checked_div(divisor.into())?)
+    }
+
     /// The nearest float, for display only.
     pub fn to_f64(self) -> f64 {
         self.to_string().parse().expect("a decimal is written as digits and a point")

@@ -1,9 +1,11 @@
 //! What a plan does to the monthly bill, and whether that is within a budget.
 //!
-//! Prices come from Infracost, or from a catalogue that a team writes itself. Invariants: an estimate never fails a run; only
+//! Prices come from Infracost, a team's own catalog, or AWS's price lists. Invariants: an estimate never fails a run; only
 //! the budget gate can end one. A resource without a price is named with the reason, and is in no sum. Amounts are exact
 //! decimals, never floats.
 
+#[doc(hidden)]
+pub mod aws;
 mod catalogue;
 mod coverage;
 mod decimal;

@@ -1,6 +1,7 @@
 //! What a plan says about each resource that may cost something: what becomes of it, and its values before and after.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -35,6 +36,8 @@ pub(super) struct Planned {
     pub(super) fate: Fate,
     pub(super) before: Values,
     pub(super) after: Values,
+    /// The arguments of its block.
+    pub(super) expressions: Arc<Value>,
 }
 
 /// What becomes of a resource.
@@ -199,6 +202,7 @@ pub(super) fn read_resources(json: &[u8]) -> Result<Vec<Planned>, CostError> {
         let region = region_of(&resource.address, &resource.provider_name);
         Planned::untouched(resource, region)
     }));
+    resources.iter_mut().for_each(|resource| resource.expressions = keys.expressions(&resource.address));
     Ok(resources)
 }
 
@@ -233,6 +237,7 @@ impl Planned {
             kind: resource.kind,
             region,
             fate,
+            expressions: Arc::default(),
             before: Values {
                 attributes: change.before,
                 unknown: Value::Null,
@@ -254,6 +259,7 @@ impl Planned {
             kind: resource.kind,
             region,
             fate: Fate::Stays,
+            expressions: Arc::default(),
             before: Values {
                 attributes: resource.values,
                 unknown: Value::Null,

@@ -1,11 +1,12 @@
-//! Which provider configuration each resource of a plan uses.
+//! Which provider configuration and which arguments each resource of a plan has.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde_json::Value;
 
-/// The `provider_config_key` of each resource block.
-pub(super) struct ProviderKeys(BTreeMap<String, String>);
+/// The `provider_config_key` and the `expressions` of each resource block.
+pub(super) struct ProviderKeys(BTreeMap<String, (String, Arc<Value>)>);
 
 impl ProviderKeys {
     /// Reads `configuration.root_module`.
@@ -17,7 +18,12 @@ impl ProviderKeys {
 
     /// `None` if the resource is no longer in the configuration.
     pub(super) fn of(&self, address: &str) -> Option<&str> {
-        self.0.get(&without_indexes(address)).map(String::as_str)
+        self.0.get(&without_indexes(address)).map(|(key, _)| key.as_str())
+    }
+
+    /// Null if the resource is no longer in the configuration.
+    pub(super) fn expressions(&self, address: &str) -> Arc<Value> {
+        self.0.get(&without_indexes(address)).map(|(_, all)| Arc::clone(all)).unwrap_or_default()
     }
 
     /// Depth is bounded by the JSON parser.
@@ -26,7 +32,10 @@ impl ProviderKeys {
             if let (Some(address), Some(key)) =
                 (resource["address"].as_str(), resource["provider_config_key"].as_str())
             {
-                self.0.insert(format!("{prefix}{address}"), key.to_owned());
+                self.0.insert(
+                    format!("{prefix}{address}"),
+                    (key.to_owned(), Arc::new(resource["expressions"].clone())),
+                );
             }
         }
         for (name, call) in module["module_calls"].as_object().into_iter().flatten() {

@@ -169,7 +169,7 @@ pub(super) fn root_variable<'a>(expression: &Value, variables: &'a Value) -> Opt
 }
 
 /// Regions of [`CLOUDS`] look like `eu-west-1` or `europe-west1`.
-fn is_region(text: &str, is_of_cloud: bool) -> bool {
+pub(super) fn is_region(text: &str, is_of_cloud: bool) -> bool {
     let is_name = text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
     let is_numbered = text.contains('-') && text.ends_with(|last: char| last.is_ascii_digit());
     (1..=REGION_BYTES_MAX).contains(&text.len()) && is_name && (is_numbered || !is_of_cloud)
@@ -200,7 +200,7 @@ fn resources(plan: &Value, providers: &BTreeMap<String, Value>) -> Vec<Resource>
 }
 
 /// The region that Infracost prefers to the provider's: an attribute, or a part of the ARN.
-fn own_region(attributes: &Value) -> Option<&str> {
+pub(super) fn own_region(attributes: &Value) -> Option<&str> {
     let named = attributes["region"].as_str().filter(|region| !region.is_empty());
     named.or_else(|| attributes["arn"].as_str()?.split(':').nth(3)).filter(|region| !region.is_empty())
 }

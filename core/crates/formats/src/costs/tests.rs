@@ -242,9 +242,10 @@ fn what_infracost_does_not_know_has_no_price() {
 #[test]
 fn free_types_that_the_price_source_does_not_know_do_not_block() {
     let answer = answer().to_string();
-    // Only the example catalog lists `aws_lb_listener`.
-    for (kind, is_built_in) in
-        [("helm_release", true), ("aws_eks_access_entry", true), ("aws_lb_listener", false)]
+    let listing =
+        include_str!("../../../../../docs/examples/prices.json").replace("aws_subnet", "acme_label");
+    let listing = Catalogue::parse(listing.as_bytes()).expect("a catalog");
+    for (kind, is_built_in) in [("helm_release", true), ("aws_eks_access_entry", true), ("acme_label", false)]
     {
         let plan = plan(|plan| {
             let added = json!({ "address": format!("{kind}.new"), "mode": "managed", "type": kind,
@@ -257,7 +258,8 @@ fn free_types_that_the_price_source_does_not_know_do_not_block() {
                 .expect("a report")
         };
         assert_eq!(blocks(&with(None)), !is_built_in, "{kind}");
-        assert!(!blocks(&with(Some(&Catalogue::example()))) && !blocks(&with_example(&plan)), "{kind}");
+        assert!(!blocks(&with(Some(&listing))), "{kind}");
+        assert_eq!(blocks(&with_example(&plan)), !is_built_in, "{kind}");
     }
 }
 

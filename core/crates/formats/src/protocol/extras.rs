@@ -71,6 +71,8 @@ pub struct RunExtras {
     pub batches: Option<super::batches::BatchTerms>,
     /// An executor that ignores them blocks more runs, never fewer.
     pub scan: ScanOptions,
+    /// Whether the server answers `POST plan/prices`. An executor that ignores it has no estimate, which an enforced budget refuses.
+    pub has_aws_prices: bool,
     /// The workspace as an argument of a suggested `plumb` command.
     pub workspace_argument: Option<String>,
 }
