@@ -33,7 +33,7 @@ const ADMINISTRATION: [(&str, &[&str]); 2] = [
             "migrate",
         ],
     ),
-    ("Other commands for installation operators", &["config", "tasks", "fleet"]),
+    ("Other commands for installation operators", &["config", "tasks", "fleet", "prices"]),
 ];
 
 const FOOTER: &str = "\

@@ -117,7 +117,7 @@ use_helm() {
 use_postgres() {
   local postgres
   postgres=$(tool postgres) || die "postgres is unavailable"
-  export PLUMBLINE_PG_BIN=${postgres%/*} PLUMBLINE_INSTALL_TOOLS=off PATH=$PATH:${postgres%/*}
+  export PLUMBLINE_PG_BIN=${postgres%/*} PLUMBLINE_INSTALL_TOOLS=off PLUMBLINE_AWS_PRICES=off PATH=$PATH:${postgres%/*}
 }
 
 # The tools of `make demo`, which are enough for `make test`. These functions exit if a tool is unavailable.

@@ -172,6 +172,7 @@ fn shared_variables(
     variables.extend(own_variables("PLUMBLINE_LIMIT_"));
     variables.extend(own_variables(profiles::VARIABLE));
     variables.extend(own_variables("PLUMBLINE_WARM_EXECUTORS"));
+    variables.extend(own_variables("PLUMBLINE_AWS_PRICES"));
     variables.extend(own.map(|(name, value)| (name.to_owned(), value)));
     variables
 }

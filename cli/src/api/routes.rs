@@ -461,6 +461,7 @@ routes! {
     REQUEST_REKEY: 0 = Post "/api/v1/admin/rekey";
     GET_INSTALLATION_STATUS: 0 = Get "/api/v1/admin/status";
     PREVIEW_RETENTION: 0 = Get "/api/v1/admin/retention";
+    IMPORT_AWS_PRICES: 0 = Put "/api/v1/admin/aws-prices";
     GET_INSTALLATION_CHECKS: 0 = Get "/api/v1/admin/checks";
     GET_EXECUTOR_STARTUP: 0 = Get "/api/v1/admin/executor-startup";
     PAUSE_INSTALLATION: 0 = Post "/api/v1/admin/pause";

@@ -39,6 +39,7 @@ pub mod passwords;
 pub mod policies;
 pub(crate) mod pools;
 mod previews;
+pub(crate) mod prices;
 pub mod rekeys;
 pub mod repositories;
 pub(crate) mod resource_details;

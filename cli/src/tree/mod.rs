@@ -10,6 +10,7 @@ use self::extended::Extended::{self, Added, Released};
 pub use self::spellings::parse;
 use crate::app::App;
 use crate::args::{self, GlobalArgs};
+use crate::commands::prices;
 use crate::commands::workspaces::{
     assign, aws_profiles, backends, identity_tokens, locks, overview, profiles,
 };
@@ -20,6 +21,7 @@ use crate::commands::{
 };
 use crate::help;
 use crate::outcome::Outcome;
+use crate::output::Screen;
 
 /// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
 #[derive(Parser)]
@@ -93,6 +95,8 @@ enum Command {
     Team(teams::TeamCommand),
     #[command(subcommand)]
     Pool(pools::PoolCommand),
+    #[command(subcommand)]
+    Prices(prices::PriceCommand),
     #[command(subcommand)]
     Module(modules::ModuleCommand),
     #[command(subcommand)]
@@ -204,6 +208,9 @@ impl Plumb {
             Added(Command::Audit(Added(Audit::Verify { source, resume: false }))) => {
                 args::Command::Audit(commands::audit::AuditCommand::Verify(source))
             }
+            Added(Command::Prices(prices::PriceCommand::Download(args))) => {
+                return Box::pin(prices::download(&Screen::new(&global), args)).await;
+            }
             Added(command) => return Box::pin(command.run(&App::new(&global)?)).await,
         };
         Box::pin(commands::run(args::Args { global, command })).await
@@ -215,6 +222,8 @@ impl Command {
         match self {
             Self::Init(args) => Box::pin(init::run(app, args)).await,
             Self::Shortcut(command) => Box::pin(runs::shortcuts::run(app, command)).await,
+            Self::Prices(prices::PriceCommand::Download(args)) => prices::download(&app.screen, args).await,
+            Self::Prices(prices::PriceCommand::Import { file }) => prices::import(app, &file).await,
             Self::Status => status::run(app).await,
             Self::Lock(args) => locks::run(app, args).await,
             Self::Unlock(args) | Self::Workspace(Added(Workspace::Unlock(args))) => {

@@ -33,6 +33,9 @@ pub mod module_usage;
 #[doc(hidden)]
 pub mod modules;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod prices;
+#[cfg(feature = "store")]
 pub mod pull_requests;
 #[cfg(feature = "store")]
 mod repository_syncs;

@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::executors::warm;
 use super::sweeps::{self, Failure};
 use crate::Deps;
-use crate::delivery::notifications;
+use crate::delivery::{notifications, prices};
 use crate::formats::text::abridge;
 use crate::identity::oidc_logins::settings::Mode;
 use crate::identity::users::sign_ons;
@@ -23,6 +23,14 @@ const CHANNEL_REMEDY: &str =
 const PAUSE_REMEDY: &str = "Run `plumb admin resume`.";
 const POOL_REMEDY: &str = "Start an agent that has the runs' executor profiles, with a token from `plumb pool create-token`. \
     Test its connection with `plumbline-server agent --check`.";
+const PRICES_OFF_REMEDY: &str = "Run `plumb config set prices.download_aws true`, which downloads them from \
+    pricing.us-east-1.amazonaws.com. Policies then see an estimate.";
+const PRICES_FAILED_REMEDY: &str = "Earlier prices stay in use, and the download is repeated hourly. In a closed network, use \
+    `plumb prices import`, and run `plumb config set prices.download_aws false`.";
+const PRICES_OLD_REMEDY: &str =
+    "Import newer prices with `plumb prices import`. Newer instance types have no price until then.";
+/// AWS publishes most files more often.
+const PRICES_DAYS_MAX: i64 = 365;
 const SWEEP_REMEDY: &str =
     "Correct the cause, and the sweep retries automatically. Search the log for `sweep failed`.";
 
@@ -75,6 +83,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
             "Preview it with `plumb admin retention`, then run `plumb config set retention.enabled true`.",
         ));
     }
+    checks.extend(Box::pin(aws_prices(&conn, deps)).await?);
     checks.extend(sign_on(&conn, deps).await?);
     checks.extend(suspension(&conn, deps).await?);
     checks.extend(notifications::failing_channels(&conn).await?.into_iter().map(|[unit, channel, error]| {
@@ -98,6 +107,42 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
         });
     }
     Ok(checks)
+}
+
+async fn aws_prices(query: &impl Query, deps: &Deps) -> Result<Vec<Check>, DbError> {
+    let is_downloading = prices::service::source(query, deps).await?.is_some();
+    let mut regions = prices::service::status(query).await?;
+    regions.retain(|_, status| is_downloading || status.published_on.is_some());
+    if regions.is_empty() && !is_downloading && deps.overrides.aws_prices_url.is_some() {
+        let detail = "off, so only Infracost or a price catalog can estimate costs";
+        return Ok(vec![Check::warning("aws prices", detail.into(), PRICES_OFF_REMEDY)]);
+    }
+    let today = chrono::Utc::now().date_naive();
+    let check = |(region, status): (String, prices::service::RegionStatus)| {
+        let failures = status.failures.iter().filter(|_| is_downloading);
+        let failures =
+            Vec::from_iter(failures.map(|(error, offers)| format!("{}: {error}", offers.join(", "))));
+        let mut facts = Vec::from_iter(status.published_on.map(|date| format!("prices of {date}")));
+        facts.extend(
+            (is_downloading && status.pending > 0)
+                .then(|| format!("{} downloads are queued", status.pending)),
+        );
+        facts.extend(
+            (!status.unmatched.is_empty())
+                .then(|| format!("no product matches: {}", status.unmatched.join(", "))),
+        );
+        let detail = format!("{region}: {}", [&facts[..], &failures].concat().join("; "));
+        if !failures.is_empty() {
+            Check::warning("aws prices", detail, PRICES_FAILED_REMEDY)
+        } else if !is_downloading
+            && status.published_on.is_some_and(|date| (today - date).num_days() > PRICES_DAYS_MAX)
+        {
+            Check::warning("aws prices", detail, PRICES_OLD_REMEDY)
+        } else {
+            Check::ok("aws prices", detail)
+        }
+    };
+    Ok(regions.into_iter().map(check).collect())
 }
 
 async fn sign_on(query: &impl Query, deps: &Deps) -> Result<Option<Check>, DbError> {

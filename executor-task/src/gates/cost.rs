@@ -4,6 +4,8 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
 
+use chrono::Utc;
+use plumbline_formats::costs::aws::{AwsPlan, PriceRequest};
 use plumbline_formats::costs::{self, Catalogue, CostReport, PricedPlan, RunRegions, infracost};
 use plumbline_formats::gates::{GateKind, GateMode, conclude};
 use plumbline_formats::notices::{NO_COST_ESTIMATE, Notice};
@@ -42,7 +44,8 @@ impl Gates<'_> {
                 .await;
         }
         self.reports.push(conclude(GateKind::Budget, mode, Ok(Vec::new())));
-        if settings.infracost_key.is_none() && session.settings.price_catalogue.is_none() {
+        let has_own_source = settings.infracost_key.is_some() || session.settings.price_catalogue.is_some();
+        if !(has_own_source || (session.extras.has_aws_prices && uses_aws(plan_json))) {
             return session.skip(names::COST).await;
         }
         session
@@ -84,14 +87,24 @@ pub(super) async fn price(
             None
         });
         ask_infracost(session, key, &plan.json, catalogue.as_ref(), log).await?
-    } else {
-        let catalogue = catalogue?.ok_or_else(|| {
-            permanent("no pricing source: configure an Infracost API key or a price catalogue")
-        })?;
+    } else if let Some(catalogue) = catalogue? {
         costs::estimate(&plan.json, &catalogue).map_err(permanent)?
+    } else if session.extras.has_aws_prices {
+        let plan = AwsPlan::read(&plan.json, Utc::now().date_naive()).map_err(permanent)?;
+        let request = PriceRequest { regions: plan.wanted() };
+        plan.estimate(&session.callback.post("plan/prices", &request).await?)
+    } else {
+        return Err(permanent(
+            "no pricing source: turn on AWS prices, or configure an Infracost API key or a price catalogue",
+        ));
     };
     let notice = plan.annotate(&mut report, key.is_some());
     Ok((report, notice))
+}
+
+/// Whether the plan names the AWS provider, in whichever registry.
+fn uses_aws(plan_json: &Path) -> bool {
+    fs::read_to_string(plan_json).map_or(true, |plan| plan.contains("/hashicorp/aws\""))
 }
 
 fn permanent(error: impl std::fmt::Display) -> StepError {

@@ -20,7 +20,7 @@ mod releases;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::delivery::{changelog, modules, pull_requests, repositories};
+use plumbline_core::delivery::{changelog, modules, prices, pull_requests, repositories};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::identity::ci_logins;
 use plumbline_core::platform::adapters::Git;
@@ -57,6 +57,7 @@ async fn dispatch(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttemp
         Job::ClusterTest => clusters::test(deps, task).await,
         Job::SlackTest => integrations::slack(deps, task).await,
         Job::InfracostTest => integrations::infracost(deps, task).await,
+        Job::AwsPrices => prices::downloads::run(deps, task).await,
         Job::PolicyCheck => policies::check(deps, task).await,
         Job::PolicyTest => policies::test(deps, task).await,
         Job::PolicyVerify => policies::verify(task).await,

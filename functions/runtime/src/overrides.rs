@@ -1,5 +1,6 @@
 //! The sign-in and executor settings that the environment gives.
 
+use plumbline_core::formats::costs::aws;
 use plumbline_core::platform::config::{AwsPrincipals, OverrideError, Overrides};
 use plumbline_core::platform::profiles::{self, Profiles};
 
@@ -11,6 +12,7 @@ const PREFIX: &str = "AUTH_OIDC_";
 const NOT_OURS: &str = "AUTH_MODE";
 const WARM_EXECUTORS: &str = "PLUMBLINE_WARM_EXECUTORS";
 const WARM_EXECUTORS_MAX: u8 = 50;
+const AWS_PRICES: &str = "PLUMBLINE_AWS_PRICES";
 const AWS_PRINCIPALS: &str = "PLUMBLINE_AWS_PRINCIPALS";
 
 /// The executor settings, `AUTH_PROVIDER` and every `AUTH_OIDC_<NAME>`. A name that is no setting is refused: a typing
@@ -39,6 +41,10 @@ pub fn overrides(environment: &Environment) -> Result<Overrides, SettingError> {
                 r#"must be JSON such as {"executor": ARN, "outbound": ARN, "state_buckets": [ARN]}"#,
             )
         })?;
+    overrides.aws_prices_url = match environment.find(AWS_PRICES) {
+        Some("off") => None,
+        _ => Some(environment.find_url(AWS_PRICES)?.unwrap_or_else(|| aws::PUBLIC_URL.into())),
+    };
     Ok(overrides)
 }
 

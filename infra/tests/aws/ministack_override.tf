@@ -23,7 +23,7 @@ module "plumbline" {
     outbound = { PLUMBLINE_PRIVATE_NETWORKS = "127.0.0.1" }
     callback = { PLUMBLINE_PRIVATE_NETWORKS = "127.0.0.1" }
     # The STS client does not read AWS_ENDPOINT_URL.
-    all      = { PLUMBLINE_STS_ENDPOINT = local.aws_url }
+    all      = { PLUMBLINE_STS_ENDPOINT = local.aws_url, PLUMBLINE_AWS_PRICES = "off" }
     executor = { PLUMBLINE_STS_ENDPOINT = local.aws_url, PLUMBLINE_TOOL_MIRROR = local.mirror_url }
   }
 }

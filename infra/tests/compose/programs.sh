@@ -89,6 +89,7 @@ resource "kubernetes_namespace_v1" "shop" {
   }
 }
 HCL
+  quietly plumb config set prices.download_aws false
   quietly plumb account aws create "$ACCOUNT" --name shop --region eu-west-1 --access-key-id "$ACCESS_KEY_ID" \
     --secret-file "$scratch/aws-secret"
   import_branch cluster --assign "cluster:account=$ACCOUNT,region=eu-west-1"

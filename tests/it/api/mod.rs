@@ -45,6 +45,7 @@ mod pool_rows;
 mod pooler;
 mod pools;
 mod presence;
+mod prices;
 mod private_networks;
 mod rate_limits;
 mod refresh_cookies;

@@ -412,6 +412,9 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("POST", "/api/v1/instances/{id}/hold") => json!({ "reason": "audit" }),
         (_, "/api/v1/setup/diff" | "/api/v1/setup/apply") => super::setup::no_changes(),
         (_, "/api/v1/selectors/preview") => json!({ "selector": { "names": ["*"] } }),
+        (_, "/api/v1/admin/aws-prices") => {
+            json!({ "region": "global", "offer": "AmazonRoute53", "published_on": "2026-05-04", "prices": { "hosted zone": "0.5" } })
+        }
         (_, "/api/v1/admin/pause" | "/api/v1/freeze") => json!({ "reason": "maintenance" }),
         (_, pattern) if pattern.ends_with("/lock") => json!({ "reason": "by hand" }),
         (_, pattern) if pattern.ends_with("/acceptances") => json!({ "value": "*", "reason": "legacy" }),

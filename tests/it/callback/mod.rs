@@ -81,6 +81,7 @@ const ROUTES: &[Route] = &[
     route("POST", "/downloads/uploads", json_with(&[], &[])),
     route("PUT", "/scan-result", json_with(&[], &[])),
     route("PUT", "/plan/additions", json_with(&[], &[])),
+    route("POST", "/plan/prices", json_with(&[], &[])),
     route("POST", "/plan/dependencies", json_with(&[], &[])),
     route("PUT", "/plan/early-diff", json_with(&[], &[])),
     route("PUT", "/plan/restoration", json_with(&[], &[])),
@@ -155,6 +156,7 @@ impl Route {
             "/plan/early-diff" => {
                 json!({ "changes": [{ "address": "a.b", "kind": "resource", "action": "create", "risk": [] }], "omitted": 0 })
             }
+            "/plan/prices" => json!({ "regions": {} }),
             "/plan/dependencies" => json!({ "directories": [] }),
             "/plan/usage" => json!({ "dependencies": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),

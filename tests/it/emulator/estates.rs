@@ -12,6 +12,7 @@ mod first_plans;
 mod granted;
 mod inputs;
 mod overlays;
+mod prices;
 mod profiles;
 mod remedies;
 mod repairs;

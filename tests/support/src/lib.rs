@@ -27,6 +27,7 @@ pub mod pgbouncer;
 pub mod plane;
 pub mod polling;
 pub mod ports;
+pub mod price_files;
 pub mod queue;
 pub mod receiver;
 pub mod server_process;

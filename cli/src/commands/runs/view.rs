@@ -33,8 +33,28 @@ pub(super) struct Names {
     commit_subject: Option<String>,
     break_glass: Option<BreakGlass>,
     target: Option<RunTarget>,
+    cost_change: Option<CostChange>,
     #[serde(flatten)]
     automatic: Automatic,
+}
+
+#[derive(Deserialize)]
+struct CostChange {
+    monthly: f64,
+    currency: String,
+    #[serde(default)]
+    unpriced: u64,
+}
+
+impl CostChange {
+    fn describe(&self) -> String {
+        let amount = format!("{:+.2} {}", self.monthly, one_line(&self.currency));
+        match self.unpriced {
+            0 => amount,
+            count if self.monthly == 0.0 => format!("unknown; resources without a price: {count}"),
+            count => format!("{amount}; resources without a price: {count}"),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -186,6 +206,7 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         ("approval", run.carry_over.as_ref().map(|one| screen.named(&carry_over(one)))),
         ("automatic approval", names.automatic.describe()),
         ("break-glass", names.break_glass.as_ref().map(|one| one_line(&one.reason))),
+        ("monthly cost", names.cost_change.as_ref().map(CostChange::describe)),
         ("tool", tool),
         ("agent pool", names.pool.clone()),
         ("agent", names.agent.clone()),

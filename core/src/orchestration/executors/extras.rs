@@ -5,7 +5,7 @@ use crate::Deps;
 use crate::delivery::repositories::{dependencies, tracked};
 use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::{source_uploads, state_checks};
+use crate::delivery::{prices, source_uploads, state_checks};
 use crate::formats::notices::{Notice, STACKS_IGNORED};
 use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::batches::BatchTerms;
@@ -46,6 +46,9 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
             Source::StateCheck => Some(state_checks::service::get_request(tx, bundle.run_id).await?),
             _ => None,
         },
+        has_aws_prices: bundle.phase == RunPhase::Plan
+            && bundle.kind == WorkspaceKind::Terraform
+            && prices::service::are_available(tx, deps).await?,
         is_drift_repair: source == Source::DriftRepair,
         build_command: backend.build_command.clone(),
         build_credentials: options.build_credentials && backend.build_command.is_some(),

@@ -128,6 +128,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("tfstates.uploads", tfstates::service::settle_uploads(deps)),
         sweep("tfstates.names", tfstates::service::write_names(deps)),
         sweep("resources.due", resources::sweeps::enqueue_due(deps)),
+        sweep("prices.due", crate::delivery::prices::downloads::enqueue_due(deps)),
         sweep("policies.due", policies::sweeps::enqueue_due(deps)),
         sweep("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }),
         retention("users.suspensions", users::sign_ons::suspend_absent(deps)),

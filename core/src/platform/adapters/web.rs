@@ -158,6 +158,17 @@ pub async fn get_within(url: &Url, reach: Reach) -> Result<Bytes, WebError> {
 /// Asks once.
 pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answer, WebError> {
     let reach = reach.into();
+    let (host, bytes_max) = (question.url.host_str().unwrap_or_default(), reach.bounds.bytes_max);
+    let mut answer = open(question, reach).await?;
+    let bytes = plumbline_http::read_body(&mut answer, bytes_max).await;
+    let Some(bytes) = bytes.map_err(|error| said(host, &error))? else {
+        return Err(WebError::Refused(format!("{host} returned more than {bytes_max} bytes")));
+    };
+    Ok(Answer { status: answer.status(), body: bytes.into() })
+}
+
+/// [`ask`] for a caller that reads the body in pieces, and limits its size itself.
+pub(crate) async fn open(question: Question<'_>, reach: Reach) -> Result<reqwest::Response, WebError> {
     let bounds = reach.bounds;
     let url = question.url;
     let host = url.host_str().unwrap_or_default();
@@ -172,7 +183,7 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
         (client, pins_of(url, reach).await?)
     };
     let (client, address) = question.trust.apply(client, url, &addresses)?;
-    let mut answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
+    let answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
     match answer.status() {
         status if status.is_redirection() => {
             return Err(WebError::Refused(format!("{host} returned {status}; redirects are not followed")));
@@ -186,11 +197,7 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
         }
         _ => {}
     }
-    let bytes = plumbline_http::read_body(&mut answer, bounds.bytes_max).await;
-    let Some(bytes) = bytes.map_err(|error| said(host, &error))? else {
-        return Err(WebError::Refused(format!("{host} returned more than {} bytes", bounds.bytes_max)));
-    };
-    Ok(Answer { status: answer.status(), body: bytes.into() })
+    Ok(answer)
 }
 
 async fn send(

@@ -34,6 +34,9 @@ pub struct Overrides {
     /// The installation's own IAM roles.
     #[doc(hidden)]
     pub aws_principals: AwsPrincipals,
+    /// Where AWS's prices are downloaded from, unless the deployment has turned that off.
+    #[doc(hidden)]
+    pub aws_prices_url: Option<String>,
 }
 
 /// The ARNs of the IAM roles that assume the roles of AWS accounts without access keys. Only trust policies show them.

@@ -98,6 +98,10 @@ settings! {
     /// Business unit that operates the catalog. The catalog uses its clusters, and its instances are upgraded first.
     CATALOG_BUSINESS_UNIT: Platform "catalog.business_unit", Kind::Text(TextShape::Slug), Fallback::Text("default");
 
+    /// Whether to download AWS's public price lists for cost estimates. In an installation that was created by release 0.5.0 or
+    /// earlier, the default is false.
+    DOWNLOAD_AWS_PRICES: Platform "prices.download_aws", Kind::Bool, Fallback::Bool(true);
+
     /// Bearer token required to scrape `/metrics`; if unset, metrics cannot be scraped.
     METRICS_TOKEN: Platform "metrics.token", Kind::Secret(SecretShape::Token { chars_min: 16 }), NOTHING;
 

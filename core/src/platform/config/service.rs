@@ -55,6 +55,11 @@ pub async fn run_secret_age(query: &impl Query, limits: &Limits) -> Result<Durat
     Ok(values.duration(&registry::RUN_SECRETS_HOURS, limits))
 }
 
+/// `prices.download_aws`, for a role that cannot read sealed settings.
+pub(crate) async fn downloads_aws_prices(query: &impl Query) -> Result<bool, DbError> {
+    store::downloads_aws_prices(query, registry::DOWNLOAD_AWS_PRICES.name).await
+}
+
 /// Whether the installation has opted in to deleting data that release 0.3.0 kept.
 pub(crate) async fn is_retention_enabled(query: &impl Query, limits: &Limits) -> Result<bool, DbError> {
     Ok(deleted_object_age(query, limits).await?.is_some())
@@ -332,13 +337,12 @@ async fn load(query: &impl Query, owner: Owner, keys: &[&str]) -> Result<Values,
     if keys.contains(&drift.name) {
         return Ok(values.with_default(drift, Value::Integer(store::default_drift_interval(query).await?)));
     }
-    let retention = &registry::RETENTION_ENABLED;
-    if keys.contains(&retention.name) {
-        return Ok(
-            values.with_default(retention, Value::Bool(store::default_retention_enabled(query).await?))
-        );
+    let opt_ins = [&registry::RETENTION_ENABLED, &registry::DOWNLOAD_AWS_PRICES];
+    if !opt_ins.iter().any(|setting| keys.contains(&setting.name)) {
+        return Ok(values);
     }
-    Ok(values)
+    let defaults = opt_ins.into_iter().zip(store::default_opt_ins(query).await?);
+    Ok(defaults.fold(values, |values, (setting, is_on)| values.with_default(setting, Value::Bool(is_on))))
 }
 
 async fn history(

@@ -70,11 +70,19 @@ pub(super) async fn default_drift_interval(query: &impl Query) -> Result<i64, Db
     Ok(query.query_one(DEFAULT_DRIFT_INTERVAL, &[]).await?.get(0))
 }
 
-const DEFAULT_RETENTION_ENABLED: &str = "SELECT default_retention_enabled FROM installation";
+const DEFAULT_OPT_INS: &str =
+    "SELECT default_retention_enabled, default_download_aws_prices FROM installation";
 
-/// The default of `retention.enabled`, which depends on the release that created the installation.
-pub(super) async fn default_retention_enabled(query: &impl Query) -> Result<bool, DbError> {
-    Ok(query.query_one(DEFAULT_RETENTION_ENABLED, &[]).await?.get(0))
+/// The defaults of `retention.enabled` and `prices.download_aws`, which depend on the release that created the installation.
+pub(super) async fn default_opt_ins(query: &impl Query) -> Result<[bool; 2], DbError> {
+    let row = query.query_one(DEFAULT_OPT_INS, &[]).await?;
+    Ok([row.get(0), row.get(1)])
+}
+
+const DOWNLOADS_AWS_PRICES: &str = "SELECT coalesce((SELECT value = 'true' FROM platform_config WHERE key = $1), default_download_aws_prices) FROM installation";
+
+pub(super) async fn downloads_aws_prices(query: &impl Query, key: &str) -> Result<bool, DbError> {
+    Ok(query.query_one(DOWNLOADS_AWS_PRICES, &[&key]).await?.get(0))
 }
 
 const SHOWN: &str =

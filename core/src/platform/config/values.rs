@@ -18,23 +18,21 @@ pub struct Values {
     owner: Owner,
     rows: Rows,
     /// A setting whose default in this installation replaces that of the registry.
-    own_default: Option<(&'static str, Value)>,
+    own_defaults: BTreeMap<&'static str, Value>,
 }
 
 impl Values {
     pub(super) fn new(owner: Owner, rows: Rows) -> Self {
-        Self { owner, rows, own_default: None }
+        Self { owner, rows, own_defaults: BTreeMap::new() }
     }
 
-    pub(super) fn with_default(self, setting: &Setting, value: Value) -> Self {
-        Self { own_default: Some((setting.name, value)), ..self }
+    pub(super) fn with_default(mut self, setting: &Setting, value: Value) -> Self {
+        self.own_defaults.insert(setting.name, value);
+        self
     }
 
     pub(super) fn default_of(&self, setting: &Setting, limits: &Limits) -> Option<Value> {
-        match &self.own_default {
-            Some((name, value)) if *name == setting.name => Some(value.clone()),
-            _ => setting.default_value(limits),
-        }
+        self.own_defaults.get(setting.name).cloned().or_else(|| setting.default_value(limits))
     }
 
     pub(super) fn rows(&self) -> &Rows {

@@ -186,6 +186,8 @@ kinds! {
     WorkspaceDeclarations => "workspace_declarations", WorkspaceBranches, "read" = "declarations";
     /// Cast the vote of `terraform apply -auto-approve`.
     AutoApprove => "auto_approve", ApprovalCarryOver, "auto_approve" = true;
+    /// Download the prices of one AWS offer in one region.
+    AwsPrices => "aws_prices", InfracostTest, "aws_prices" = true;
     /// Check in an executor what every run needs.
     SelfTest => "self_test", InventoryKeylessScan, "self_test" = true;
 }

@@ -290,8 +290,8 @@ pub struct TaskDetail {
     /// The task's other fields.
     #[serde(flatten)]
     pub task: TaskView,
-    /// The work that the task does: its `kind`, or else `module_sync`, `workspace_declarations`, `auto_approve` or
-    /// `self_test`. Later releases can add jobs. Servers up to 0.5.0 omit it.
+    /// The work that the task does: its `kind`, or else `module_sync`, `workspace_declarations`, `auto_approve`,
+    /// `aws_prices` or `self_test`. Later releases can add jobs. Servers up to 0.5.0 omit it.
     #[schema(required = false)]
     pub job: String,
 }

@@ -119,6 +119,7 @@ pub const RULES: &[Rule] = &[
     delete("/admin/self-test",                                        May(AdministerPlatform),       Unit),
     get   ("/admin/single-sign-on",                                   May(AdministerPlatform),       Unit),
     get   ("/admin/status",                                           May(AdministerPlatform),       Unit),
+    put   ("/admin/aws-prices",                                       May(AdministerPlatform),       Unit),
     get   ("/admin/checks",                                           May(AdministerPlatform),       Unit),
     get   ("/admin/executor-startup",                                 May(AdministerPlatform),       Unit),
     get   ("/api-keys",                                               May(AdministerKeys),            Unit),

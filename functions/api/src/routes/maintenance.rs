@@ -2,9 +2,12 @@
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::StatusCode;
 use plumbline_core::Deps;
+use plumbline_core::delivery::prices;
 use plumbline_core::delivery::runs::retention::ProposedRetention;
 use plumbline_core::delivery::runs::service::before_release;
+use plumbline_core::formats::costs::aws::PriceTable;
 use plumbline_core::orchestration::checks::{self, InstallationChecks};
 use plumbline_core::orchestration::executors::startup::{self, ExecutorStartup};
 use plumbline_core::orchestration::restores::{self, RestorePosition, RestoreProgress};
@@ -22,6 +25,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
         get_installation_checks,
         get_executor_startup,
         preview_retention,
+        import_aws_prices,
         pause_installation,
         resume_installation,
         recover_after_restore
@@ -64,6 +68,17 @@ async fn preview_retention(
     Query(proposed): Query<ProposedRetention>,
 ) -> Result<Json<RetentionPreview>, Problem> {
     Ok(Json(retention::preview(&deps, &ctx, proposed).await?))
+}
+
+/// Replace the prices of one AWS offer in one region, as `plumb prices download` has written them. Superadmins only.
+#[utoipa::path(put, path = "/admin/aws-prices", tag = "admin", request_body = PriceTable, responses((status = 204)))]
+async fn import_aws_prices(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Body(table): Body<PriceTable>,
+) -> Result<StatusCode, Problem> {
+    prices::service::import(&deps, &ctx, &table).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Stop launching executors. Running executors finish, and new work is queued. Superadmins only.

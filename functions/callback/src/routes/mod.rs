@@ -14,6 +14,7 @@ mod instances;
 mod inventory;
 mod module_credentials;
 mod module_usage;
+mod prices;
 mod releases;
 mod restorations;
 mod scan_results;
@@ -90,6 +91,7 @@ fn table() -> Vec<Route> {
         put_at("/scan-result", scan_results::save),
         put_at("/plan/additions", additions::report),
         post_at("/plan/dependencies", dependencies::report),
+        post_at("/plan/prices", prices::quote),
         put_at("/plan/early-diff", early_diffs::report),
         put_at("/plan/restoration", restorations::report),
         put_at("/plan/usage", module_usage::report),

@@ -403,6 +403,7 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
             below.to_owned(),
             json!({ "changes": [{ "address": "a.b", "kind": "resource", "action": "create", "risk": [] }], "omitted": 0 }),
         ),
+        "plan/prices" => (below.to_owned(), json!({ "regions": {} })),
         "plan/dependencies" => (below.to_owned(), json!({ "directories": [] })),
         "plan/usage" => (below.to_owned(), json!({ "dependencies": [] })),
         "plan/restoration" => (

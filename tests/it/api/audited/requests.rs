@@ -461,6 +461,9 @@ async fn maintenance(stage: &AuditFixture, unit: &Unit, method: &str, path: &str
     let request = Request::of(by, unit, method, path);
     match (method, path) {
         (_, "admin/after-restore") => request.with(json!({})),
+        (_, "admin/aws-prices") => request.with(json!({
+            "region": "global", "offer": "AmazonRoute53", "published_on": "2026-05-04", "prices": { "hosted zone": "0.5" }
+        })),
         (_, "admin/resume") | ("DELETE", "admin/self-test") => request,
         (_, "admin/self-test") => request.with(json!({})),
         ("DELETE", "freeze") => {

@@ -140,6 +140,7 @@ rows! {
     "POST /api/v1/accepted-notices"                                    named NOTICE_ACCEPT;
     "DELETE /api/v1/accepted-notices/{id}"                             named NOTICE_REVOKE;
     "POST /api/v1/admin/after-restore"                                 platform InstallationAfterRestore;
+    "PUT /api/v1/admin/aws-prices"                                     platform ConfigWrite;
     "GET /api/v1/admin/checks"                                         nothing NAMES;
     "GET /api/v1/admin/executor-startup"                               nothing NAMES;
     "POST /api/v1/admin/pause"                                         platform InstallationPause;
@@ -638,6 +639,7 @@ rows! {
     "POST /executor/v1/plan/complete"                                  system RunPlanned;
     "POST /executor/v1/plan/result"                                    system RunPlanned;
     "POST /executor/v1/reports"                                        nothing PROGRESS;
+    "POST /executor/v1/plan/prices"                                    nothing PROGRESS;
     "POST /executor/v1/plan/dependencies"                              nothing PROGRESS;
     "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;

@@ -36,7 +36,10 @@ pub fn scratch() -> tempfile::TempDir {
 /// `plumbline-emulator` with the arguments.
 pub fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(programs().join("plumbline-emulator"));
-    command.args(arguments).env("PLUMBLINE_INSTALL_TOOLS", "off").stdin(Stdio::null());
+    command
+        .args(arguments)
+        .envs([("PLUMBLINE_INSTALL_TOOLS", "off"), ("PLUMBLINE_AWS_PRICES", "off")])
+        .stdin(Stdio::null());
     // Tests ask faster than anybody may: their requests are counted and never refused.
     command.env("PLUMBLINE_LIMIT_REQUESTS_PER_SECOND", "100000");
     command.env("PLUMBLINE_LIMIT_BCRYPT_COST", "4");

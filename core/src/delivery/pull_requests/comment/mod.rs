@@ -162,6 +162,7 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
         (_, totals) if is_only_planned => totals,
         (stages, totals) => format!("{stages} ({totals})"),
     };
+    let headline = [headline].into_iter().chain(table::total_cost(entries)).collect::<Vec<_>>().join(", ");
     let following = count_stages(report.follow_ups.iter().filter_map(dependents::stage)).join(", ");
     let headline =
         if following.is_empty() { headline } else { format!("{headline}; dependents: {following}") };

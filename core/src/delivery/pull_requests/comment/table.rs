@@ -1,7 +1,5 @@
 //! The table of workspaces. Those with equal cells share a row.
 
-use serde_json::Value;
-
 use super::entries::{Entry, Stage};
 use super::markdown::{code, prose};
 use super::{NAME_CHARS_MAX, groups, notes};
@@ -96,13 +94,12 @@ fn cells(entry: &Entry<'_>) -> [String; 6] {
         None if entry.is_unreadable() => bold_if(true, "unknown"),
         None => String::new(),
     };
-    let estimate = entry.row.cost.as_ref().filter(|_| entry.detail != Detail::Counts);
     [
         status,
         counts(run.plan_summary.as_ref().as_slice()),
         risk,
         gates(&entry.run.filter(|_| entry.stage.is_unsuccessful()).unwrap_or(run).gates),
-        estimate.and_then(cost).unwrap_or_default(),
+        estimate(entry).and_then(|one| cost(one, "")).unwrap_or_default(),
         approvals(entry),
     ]
 }
@@ -124,15 +121,37 @@ fn gates(results: &[GateResult]) -> String {
     problems.join(", ")
 }
 
-/// `None` if the summary is malformed, or if the cost is known not to change.
-fn cost(summary: &Value) -> Option<String> {
+/// The change per month, its currency, and the number of resources without a price.
+fn estimate(entry: &Entry<'_>) -> Option<(f64, String, u64)> {
+    let summary = entry.row.cost.as_ref().filter(|_| entry.detail != Detail::Counts)?;
     // A float is exact enough for a figure that is only displayed.
     let delta = summary["delta"].as_str()?.parse::<f64>().ok().filter(|delta| delta.is_finite())?;
-    let currency = prose(summary["currency"].as_str()?, CURRENCY_CHARS_MAX);
-    let amount = (delta.abs() >= 0.005).then(|| format!("{delta:+.2} {currency}"));
-    let unpriced =
-        summary["unpriced"].as_u64().filter(|count| *count > 0).map(|count| format!("{count} unpriced"));
+    Some((
+        delta,
+        prose(summary["currency"].as_str()?, CURRENCY_CHARS_MAX),
+        summary["unpriced"].as_u64().unwrap_or(0),
+    ))
+}
+
+/// `None` if the cost is known not to change.
+fn cost((delta, currency, unpriced): (f64, String, u64), period: &str) -> Option<String> {
+    let amount = (delta.abs() >= 0.005).then(|| format!("{delta:+.2} {currency}{period}"));
+    let unpriced = (unpriced > 0).then(|| format!("{unpriced} unpriced"));
     amount.into_iter().chain(unpriced).reduce(|amount, unpriced| format!("{amount}, {unpriced}"))
+}
+
+/// The sum for the headline. `None` if it would leave out a plan with changes, or add different currencies.
+pub(super) fn total_cost(entries: &[Entry<'_>]) -> Option<String> {
+    let has_changes = |entry: &&Entry<'_>| {
+        entry.shown().is_some_and(|run| !counts(run.plan_summary.as_ref().as_slice()).is_empty())
+    };
+    let mut all = entries.iter().filter(has_changes).map(estimate);
+    let first = all.next()??;
+    let total = all.try_fold(first, |(delta, currency, unpriced), next| {
+        let next = next.filter(|next| next.1 == currency)?;
+        Some((delta + next.0, currency, unpriced.saturating_add(next.2)))
+    });
+    cost(total?, " a month")
 }
 
 fn approvals(entry: &Entry<'_>) -> String {

@@ -53,8 +53,10 @@ export function ChangeList({ run, changes, items, results, startsOpen }: Props):
   );
   const progress = useMemo(() => new Map(results?.map((result) => [keyOf(result), result])), [results]);
   const priceOf = ({ kind, address }: Change): string | undefined => {
-    const change = kind === "resource" && prices.get(address)?.monthly_change;
-    return change ? money(change, costs.data?.currency ?? "", { signed: true }) : undefined;
+    const cost = kind === "resource" ? prices.get(address) : undefined;
+    if (cost?.reason && cost.monthly_change !== 0) return "No price";
+    const change = cost?.monthly_change;
+    return change ? `${money(change, costs.data?.currency ?? "", { signed: true })}/mo` : undefined;
   };
   // The first screen is shown before the other rows are rendered.
   const rowsMax = useDeferredValue(Infinity, FIRST_ROWS);

@@ -96,7 +96,7 @@ export const ChangeRow = memo(function ChangeRow({
               <Icon name="warning" /> {danger}
             </Tag>
           ))}
-          {price && <span className="nowrap">{price}/mo</span>}
+          {price && <span className="nowrap">{price}</span>}
           {progress && <ChangeStatus status={progress.status} />}
         </div>
         <Link

@@ -71,6 +71,7 @@ export const TASK_KINDS: Record<Schema<"TaskKind">, TaskKind> = {
 /** The jobs that are stored under another kind. */
 const JOBS: Partial<Record<string, string>> = {
   module_sync: "Module sync",
+  aws_prices: "AWS price download",
   workspace_declarations: "Variable listing",
   auto_approve: "Automatic approval",
   self_test: "Self-test",
