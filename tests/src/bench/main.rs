@@ -28,6 +28,7 @@ mod neighbour;
 mod plan_runs;
 mod plans;
 mod policies;
+mod prices;
 mod processes;
 mod providers;
 mod queue;
@@ -87,6 +88,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "uploads" => uploads::run(report).await,
         "services" => services::run(report).await,
         "catalog" => catalog::run(report).await,
+        "prices" => prices::run(report).await,
         "export" => exports::run(report).await,
         "cluster-scan" => cluster_scans::run(report).await,
         "emulator" => emulator::run(report).await,
