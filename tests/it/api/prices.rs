@@ -119,8 +119,11 @@ async fn an_upgraded_installation_downloads_nothing_until_it_opts_in() {
     assert!(checks(&world).await[0].starts_with("warning off"));
     assert_eq!(as_root(&world, "GET", "runtime-config/prices.download_aws", None).await.1["value"], false);
 
-    let (status, answer) =
-        as_root(&world, "PUT", "runtime-config/prices.download_aws", json!({ "value": true })).await;
+    let (token, path) = (world.plane.login(ADMIN_EMAIL).await, "/api/v1/runtime-config/prices.download_aws");
+    let (status, _, answer) = world
+        .plane
+        .call_with("PUT", path, token.as_str(), json!({ "value": true }), &[("if-match", "*")])
+        .await;
     assert_eq!(status, StatusCode::OK, "{answer}");
     download_due(&world).await;
     assert!(checks(&world).await[0].starts_with("ok eu-west-1: prices of 2026-05-04"));
@@ -134,7 +137,18 @@ async fn imported_prices_are_used_without_downloads_and_an_invalid_table_changes
         as_root(&world, "PUT", "admin/aws-prices", table("AmazonRDS", "0.5")).await.0,
         StatusCode::NO_CONTENT
     );
-    for refused in [table("AmazonRDS", "0"), table("AmazonRDS", "-1"), table("AmazonS3", "1")] {
+    let dated = |date| {
+        let mut table = table("AmazonRDS", "9");
+        table["published_on"] = json!(date);
+        table
+    };
+    for refused in [
+        dated("2020-01-01"),
+        dated("2999-01-01"),
+        table("AmazonRDS", "0"),
+        table("AmazonRDS", "-1"),
+        table("AmazonS3", "1"),
+    ] {
         assert_eq!(
             as_root(&world, "PUT", "admin/aws-prices", refused).await.0,
             StatusCode::UNPROCESSABLE_ENTITY

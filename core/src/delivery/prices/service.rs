@@ -67,9 +67,14 @@ pub async fn import(deps: &Deps, ctx: &Ctx, table: &PriceTable) -> Result<(), Ru
     let invalid =
         |why| RunError::Invalid { field: "prices".into(), reason: format!("were refused, because {why}") };
     table.check(None).map_err(invalid)?;
+    if (table.published_on - chrono::Utc::now().date_naive()).num_days() > 1 {
+        return Err(invalid("its date is in the future".to_owned()));
+    }
     deps.db
         .transaction(async |tx| {
-            store::insert(tx, table).await?;
+            // A newer table may be much smaller, so that an import can replace one that downloads cannot.
+            let stored = store::lock(tx, table).await?.filter(|stored| stored.published_on >= table.published_on);
+            table.check(stored.as_ref()).map_err(invalid)?;
             store::set_prices(tx, table).await?;
             let PriceTable { region, offer, published_on, prices } = table;
             let details = json!({ "region": region, "offer": offer, "published_on": published_on, "count": prices.len() });

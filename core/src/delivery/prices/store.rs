@@ -97,8 +97,14 @@ const SET_PRICES: &str = "
     WHERE region = $1 AND offer = $2";
 const INSERT: &str = "INSERT INTO aws_prices (region, offer) VALUES ($1, $2) ON CONFLICT DO NOTHING";
 
-pub(super) async fn insert(query: &impl Query, table: &PriceTable) -> Result<(), DbError> {
-    query.execute(INSERT, &[&table.region, &table.offer]).await.map(drop)
+const LOCK: &str = "
+    SELECT region, offer, published_on, prices, error, is_listed FROM aws_prices WHERE region = $1 AND offer = $2 FOR UPDATE";
+
+/// Locks the row of this table, and returns the prices that it has.
+pub(super) async fn lock(query: &impl Query, table: &PriceTable) -> Result<Option<PriceTable>, DbError> {
+    query.execute(INSERT, &[&table.region, &table.offer]).await?;
+    let row = query.query_opt(LOCK, &[&table.region, &table.offer]).await?;
+    Ok(row.as_ref().map(stored).transpose()?.and_then(|stored| stored.table))
 }
 
 pub(super) async fn set_prices(query: &impl Query, table: &PriceTable) -> Result<(), DbError> {

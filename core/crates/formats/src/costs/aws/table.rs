@@ -89,6 +89,7 @@ impl PriceTable {
     /// Refuses a table that cannot be complete. It is to replace `previous`.
     pub fn check(&self, previous: Option<&Self>) -> Result<(), String> {
         let count_of = |table: &Self| table.prices.values().flatten().count();
+        let newer = previous.map(|table| table.published_on).filter(|date| *date > self.published_on);
         let (count, previous) = (count_of(self), previous.map_or(0, count_of));
         if !is_region(&self.region) || !offers(&self.region).contains(&*self.offer) {
             Err("it is not for a known region and offer".into())
@@ -98,6 +99,8 @@ impl PriceTable {
             Err("it has a price that is not positive".into())
         } else if count == 0 {
             Err("it has none of the expected products".into())
+        } else if let Some(date) = newer {
+            Err(format!("it is of {}, and the stored prices are of {date}", self.published_on))
         } else if count * 2 < previous {
             Err(format!("it has only {count} prices, and the previous one had {previous}"))
         } else {
