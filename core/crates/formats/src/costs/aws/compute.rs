@@ -6,6 +6,8 @@ use super::products::{
 };
 use super::resource::{Field, HOURS_PER_MONTH, Resource};
 use super::support;
+use crate::costs::estimate::Side;
+use crate::costs::plan::Fate;
 
 const LINUX: &str = "Linux without licensed software is assumed";
 const SPOT: &str = "Spot capacity is priced as on-demand";
@@ -135,13 +137,20 @@ fn find_template<'a>(
 ) -> Result<Resource<'a>, String> {
     let found = resource.find("aws_launch_template", &names.map(|name| link.get(name)), &["id", "name"]);
     let template = found.ok_or("its launch template is not in this plan")?;
-    let version = link.get("version").known_text().and_then(|version| version.parse::<i64>().ok());
-    if version.is_some_and(|version| {
-        template.get("latest_version").number().is_some_and(|latest| latest != version)
-    }) {
-        resource.remark("the latest version of its launch template is assumed");
+    let version = match link.get("version") {
+        version if version.is_unknown() && version.is_written() => None,
+        version => match version.known_text() {
+            None | Some("$Default") => template.get("default_version").number(),
+            Some(text) => text.parse().ok(),
+        },
+    };
+    if version.is_none() || template.planned.fate == Fate::Appears {
+        return Ok(template);
     }
-    Ok(template)
+    // A plan has only the latest version, before and after the apply.
+    let mut versions = [template, Resource { side: Side::Before, ..template }].into_iter();
+    let found = versions.find(|one| one.get("latest_version").number() == version);
+    found.ok_or_else(|| "its version of the launch template is not in this plan".into())
 }
 
 pub(super) fn volume(resource: Resource<'_>) -> Result<(), String> {
@@ -194,6 +203,11 @@ pub(super) fn autoscaling_group(resource: Resource<'_>) -> Result<(), String> {
     let own = resource.root();
     let capacity =
         own.get("desired_capacity").number().map_or_else(|| own.get("min_size").required_number(), Ok)?;
+    // AWS raises the desired capacity to a new minimum.
+    let capacity = capacity.max(own.get("min_size").number().unwrap_or(0));
+    if own.block("warm_pool").get("pool_state").text() == Some("Running") {
+        return Err("a warm pool of running instances has no price".into());
+    }
     let maximum = own.get("max_size").number();
     // Unless the code empties it, a group that scales from zero exists to run something.
     let capacity = capacity.max(i64::from(maximum > Some(0) && !own.get("desired_capacity").is_written()));

@@ -138,6 +138,9 @@ fn storage<'a>(
 }
 
 pub(super) fn db_instance(resource: Resource<'_>) -> Result<(), String> {
+    if resource.get("dedicated_log_volume").is_true() {
+        return Err("a dedicated log volume has no price".into());
+    }
     let link = resource.get("replicate_source_db");
     let source = link
         .is_given()

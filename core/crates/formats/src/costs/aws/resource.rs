@@ -183,9 +183,11 @@ impl<'a> Resource<'a> {
             Vec::from_iter(references.filter_map(Value::as_str).map(|one| format!("{module}{one}")));
         let is_referenced = |address: &str| references.iter().any(|one| one == address);
         let is_in_block = |address: &str| is_referenced(&address[..address.len() - index_of(address).len()]);
+        let shares_index =
+            is_referenced(&format!("{module}count.index")) || is_referenced(&format!("{module}each.key"));
         let referenced = only(&is_referenced)
             .or_else(|| only(&is_in_block))
-            .or_else(|| only(&|address| is_in_block(address) && index_of(address) == index));
+            .or_else(|| only(&|address| shares_index && is_in_block(address) && index_of(address) == index));
         if referenced.is_some() || name.is_some() || !links.iter().any(|link| link.is_unknown()) {
             return referenced;
         }
@@ -304,7 +306,13 @@ impl<'a> Field<'a> {
     /// `None` if the caller should use a default.
     fn read<T>(self, convert: impl FnOnce(&'a Value) -> Option<T>) -> Option<T> {
         if !self.is_set() {
-            if self.is_unknown() && self.expression["references"].is_array() {
+            let references = self.expression["references"].as_array().filter(|_| self.is_unknown())?;
+            // A variable can be null, and then the provider fills in its default.
+            let is_input =
+                |one: &str| matches!(one.split('.').next(), Some("var" | "local" | "each" | "count"));
+            if !references.iter().filter_map(Value::as_str).all(is_input) {
+                self.bill.borrow_mut().fault = Some(self.lack());
+            } else {
                 self.remark(format!(
                     "{} is known only after the apply, so its default is assumed",
                     self.name

@@ -26,6 +26,9 @@ pub(super) fn monthly(resource: Resource<'_>, product: &'static Product) -> Resu
 }
 
 pub(super) fn load_balancer(resource: Resource<'_>) -> Result<(), String> {
+    if resource.root().block("minimum_load_balancer_capacity").get("capacity_units").positive().is_some() {
+        return Err("reserved capacity has no price".into());
+    }
     let family = match resource.get("load_balancer_type").required_text()? {
         "application" => "Load Balancer-Application",
         "network" => "Load Balancer-Network",

@@ -204,6 +204,43 @@ fn a_new_template_is_found_by_its_reference_and_never_guessed_among_several() {
 }
 
 #[test]
+fn a_group_is_priced_at_its_new_minimum_and_with_the_version_that_it_pins() {
+    let template = |size, latest: Value| json!({ "id": "lt", "instance_type": size, "latest_version": latest, "default_version": 2 });
+    let instances = |version: &str, minimum: i64| {
+        let group = json!({ "desired_capacity": 1, "min_size": minimum, "launch_template": [{ "id": "lt", "version": version }] });
+        let (before, after) = (template("a.large", json!(2)), template("a.small", Value::Null));
+        let edit =
+            change("aws_launch_template.it", "update", before, after, json!({ "latest_version": true }));
+        let plan = plan(&[edit, created("aws_autoscaling_group.it", group)], json!([]));
+        let bill = plan.bill("aws_autoscaling_group.it").unwrap();
+        bill.parts
+            .first()
+            .map(|part| format!("{} {}", part.units / 730, part.key.rsplit('|').next().unwrap()))
+    };
+
+    assert_eq!(instances("$Latest", 20).as_deref(), Some("20 a.small"));
+    assert_eq!(instances("2", 1).as_deref(), Some("1 a.large"));
+    assert_eq!(instances("$Default", 1).as_deref(), Some("1 a.large"));
+    assert_eq!(instances("1", 1), None);
+}
+
+#[test]
+fn a_size_that_another_resource_computes_has_no_price() {
+    for (reference, fault) in
+        [("terraform_data.it.output", Some("size is known only after the apply")), ("var.size", None)]
+    {
+        let volume = change("aws_ebs_volume.it", "create", Value::Null, json!({}), json!({ "size": true }));
+        let expressions = json!({ "size": { "references": [reference] } });
+        let block = json!({ "address": "aws_ebs_volume.it", "provider_config_key": "aws", "expressions": expressions });
+
+        assert_eq!(
+            plan(&[volume], json!([block])).bill("aws_ebs_volume.it").unwrap().fault.as_deref(),
+            fault
+        );
+    }
+}
+
+#[test]
 fn a_scaling_target_applies_only_to_the_table_that_it_refers_to() {
     let table = json!({ "name": "orders", "read_capacity": 1 });
     let target = json!({ "scalable_dimension": "dynamodb:table:ReadCapacityUnits", "resource_id": "table/orders",
@@ -214,8 +251,10 @@ fn a_scaling_target_applies_only_to_the_table_that_it_refers_to() {
         created("aws_appautoscaling_target.it", target),
     ];
     let expressions = json!({ "resource_id": { "references": ["aws_dynamodb_table.west.name", "aws_dynamodb_table.west"] } });
-    let plan =
-        plan(&changes, json!([{ "address": "aws_appautoscaling_target.it", "expressions": expressions }]));
+    let plan = plan(
+        &changes,
+        json!([{ "address": "aws_appautoscaling_target.it", "provider_config_key": "aws", "expressions": expressions }]),
+    );
 
     let units = |name| plan.bill(&format!("aws_dynamodb_table.{name}")).unwrap().parts[0].units;
     assert_eq!((units("east"), units("west")), (730, 5 * 730));
