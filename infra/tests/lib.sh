@@ -60,8 +60,13 @@ start() {
 # `stop_process PID` stops a command of `start` with SIGTERM, then kills what remains of its process group.
 stop_process() {
   local deadline=$((SECONDS + STOP_TIMEOUT_SECONDS))
-  kill -TERM "$1" || true
-  while kill -0 "$1" && [ "$SECONDS" -lt "$deadline" ]; do sleep 0.1; done
+  if grep -qx "PPid:[[:space:]]*$$" "/proc/$1/status"; then
+    kill -TERM "$1" || true
+    while kill -0 "$1" && [ "$SECONDS" -lt "$deadline" ]; do sleep 0.1; done
+  elif kill -0 "$1"; then
+    # The command has ended, and another process has its ID.
+    return 0
+  fi
   kill -KILL -- "-$1" || true
   wait "$1" || true
 } 2>/dev/null
