@@ -125,7 +125,7 @@ async fn a_kind_that_the_scan_cannot_list_makes_health_unknown_unless_it_is_down
     let (case, name) = (StoreCase::start(&helm).await, unique("scanner"));
     let (world, cluster) = (&case.live.world, Cluster::shared());
     let kubeconfig = cluster.namespace_kubeconfig(&name);
-    let kinds = "secrets,persistentvolumeclaims,deployments.apps,statefulsets.apps,daemonsets.apps";
+    let kinds = "secrets,persistentvolumeclaims,pods,deployments.apps,statefulsets.apps,daemonsets.apps";
     kubectl(&name, &format!("create clusterrole {name} --verb=list --resource={kinds}"));
     kubectl(
         &name,
