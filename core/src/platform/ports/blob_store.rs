@@ -81,7 +81,11 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
     #[doc(hidden)]
     async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
         self.delete(key).await?;
-        self.put(key, bytes, content_type).await
+        match self.put(key, bytes, content_type).await {
+            // A concurrent replacement has won, as if it had come later.
+            Err(BlobError::Conflict(_)) => Ok(()),
+            result => result,
+        }
     }
 
     /// The whole object.
