@@ -158,7 +158,8 @@ function NoEstimate({ run }: { run: Run }): ReactNode {
               )
             }
           >
-            The plan has no AWS resources, or AWS prices are off. An admin can add an Infracost API key or a price catalog.
+            The plan has no AWS resources, or AWS prices are off. An admin can add an Infracost API key or a
+            price catalog.
           </Empty>
         );
       }}
