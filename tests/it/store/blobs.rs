@@ -381,6 +381,20 @@ async fn a_directory_that_loses_its_root_says_so() {
     assert!(!root.path().join("gone").exists(), "a write brought the root back");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_object_in_a_directory_exists_throughout_its_replacements() {
+    let root = tempfile::tempdir().unwrap();
+    let store = DirectoryStore::new(root.path(), "http://localhost", [1; 32]);
+    let replace = async |byte: u8| {
+        store.replace("runs/unit/it/marker", Bytes::from(vec![byte]), "text/plain").await.unwrap();
+        store.get("runs/unit/it/marker").await.unwrap()
+    };
+
+    futures::future::join_all((0..32).map(replace)).await;
+
+    assert_eq!(replace(99).await, [99][..]);
+}
+
 #[tokio::test]
 async fn a_directory_is_removed_with_its_last_object() {
     let root = tempfile::tempdir().unwrap();

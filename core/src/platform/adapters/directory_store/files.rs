@@ -24,6 +24,15 @@ pub(super) fn put(root: &Path, key: &str, bytes: &[u8]) -> Result<(), BlobError>
     incoming.finish()
 }
 
+pub(super) fn replace(root: &Path, key: &str, bytes: &[u8]) -> Result<(), BlobError> {
+    let mut incoming = Incoming::begin(root, key)?;
+    incoming.write(bytes)?;
+    let Incoming { path, file, .. } = incoming;
+    let named =
+        file.as_file().sync_all().and_then(|()| name(file, root, &path, |file, path| file.persist(path)));
+    named.and_then(|()| sync_parent(&path)).map_err(|error| store_error(root, key, &error))
+}
+
 /// An object that has no name yet; its file goes when this goes.
 #[derive(Debug)]
 pub(super) struct Incoming {
@@ -58,7 +67,7 @@ impl Incoming {
         let Self { root, key, path, file, hasher, size_bytes } = self;
         let fault = |error| store_error(&root, &key, &error);
         file.as_file().sync_all().map_err(fault)?;
-        match name(file, &root, &path) {
+        match name(file, &root, &path, |file, path| file.persist_noclobber(path)) {
             Ok(()) => sync_parent(&path).map_err(fault),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {
                 let sha256 = hasher.finish();
@@ -71,14 +80,19 @@ impl Incoming {
     }
 }
 
-/// Moves the file to `path`, unless that exists.
-fn name(mut file: tempfile::NamedTempFile, root: &Path, path: &Path) -> io::Result<()> {
+/// Moves the file to `path` with `persist`, which decides whether an existing file is replaced.
+fn name(
+    mut file: tempfile::NamedTempFile,
+    root: &Path,
+    path: &Path,
+    persist: fn(tempfile::NamedTempFile, &Path) -> Result<File, tempfile::PersistError>,
+) -> io::Result<()> {
     let parents: Vec<&Path> = path.ancestors().skip(1).take_while(|ancestor| *ancestor != root).collect();
     let mut retries = 0..NAMING_RETRIES;
     loop {
         let error = match parents.iter().rev().try_for_each(|parent| ensure_directory(parent)) {
             Ok(()) => {
-                let Err(refused) = file.persist_noclobber(path) else { return Ok(()) };
+                let Err(refused) = persist(file, path) else { return Ok(()) };
                 file = refused.file;
                 refused.error
             }

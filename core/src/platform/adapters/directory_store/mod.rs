@@ -1,7 +1,7 @@
 //! The object store as a directory of this machine.
 //!
-//! Objects appear whole or not at all: bytes go to a temporary file, are synced, and get their name by a step that
-//! never replaces an existing file. A missing root is never taken for an empty store.
+//! Objects appear whole or not at all: bytes go to a temporary file, are synced, and get their name in one step. Only
+//! `replace` overwrites a file. A missing root is never taken for an empty store.
 
 mod files;
 mod signed;
@@ -78,6 +78,11 @@ impl BlobStore for DirectoryStore {
     async fn put(&self, key: &str, bytes: Bytes, _content_type: &str) -> Result<(), BlobError> {
         let (root, key) = (self.root.clone(), key.to_owned());
         blocking(move || files::put(&root, &key, &bytes)).await
+    }
+
+    async fn replace(&self, key: &str, bytes: Bytes, _content_type: &str) -> Result<(), BlobError> {
+        let (root, key) = (self.root.clone(), key.to_owned());
+        blocking(move || files::replace(&root, &key, &bytes)).await
     }
 
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
