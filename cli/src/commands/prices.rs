@@ -107,8 +107,10 @@ pub(crate) async fn import(app: &App, path: &Path) -> anyhow::Result<Outcome> {
             anyhow!("the {:?} table for {:?} was refused, because {why}", table.offer, table.region)
         })?;
     }
-    for table in &file.tables {
-        app.client.call(routes::IMPORT_AWS_PRICES, []).body(json!(table)).send().await?;
+    for (count, table) in file.tables.iter().enumerate() {
+        let PriceTable { region, offer, .. } = table;
+        let sent = app.client.call(routes::IMPORT_AWS_PRICES, []).body(json!(table)).send().await;
+        sent.with_context(|| format!("imported {count} price tables, and stopped at {offer} for {region}"))?;
     }
     report(&app.screen, file.tables.len(), &format!("Imported {} price tables.", file.tables.len()))
 }

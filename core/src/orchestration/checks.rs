@@ -6,6 +6,7 @@ use super::executors::warm;
 use super::sweeps::{self, Failure};
 use crate::Deps;
 use crate::delivery::{notifications, prices};
+use crate::formats::costs::aws::Gaps;
 use crate::formats::text::abridge;
 use crate::identity::oidc_logins::settings::Mode;
 use crate::identity::users::sign_ons;
@@ -27,6 +28,7 @@ const PRICES_OFF_REMEDY: &str = "Run `plumb config set prices.download_aws true`
     pricing.us-east-1.amazonaws.com. Policies then see an estimate.";
 const PRICES_FAILED_REMEDY: &str = "Earlier prices stay in use, and the download is repeated hourly. In a closed network, use \
     `plumb prices import`, and run `plumb config set prices.download_aws false`.";
+const PRICES_GAP_REMEDY: &str = "Check the region's name and the mirror, or import a complete file. Until then, a budget blocks these resources.";
 const PRICES_OLD_REMEDY: &str =
     "Import newer prices with `plumb prices import`. Newer instance types have no price until then.";
 /// AWS publishes most files more often.
@@ -112,7 +114,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
 async fn aws_prices(query: &impl Query, deps: &Deps) -> Result<Vec<Check>, DbError> {
     let is_downloading = prices::service::source(query, deps).await?.is_some();
     let mut regions = prices::service::status(query).await?;
-    regions.retain(|_, status| is_downloading || status.published_on.is_some());
+    regions.retain(|_, status| is_downloading || !status.tables.is_empty());
     if regions.is_empty() && !is_downloading && deps.overrides.aws_prices_url.is_some() {
         let detail = "off, so only Infracost or a price catalog can estimate costs";
         return Ok(vec![Check::warning("aws prices", detail.into(), PRICES_OFF_REMEDY)]);
@@ -122,20 +124,28 @@ async fn aws_prices(query: &impl Query, deps: &Deps) -> Result<Vec<Check>, DbErr
         let failures = status.failures.iter().filter(|_| is_downloading);
         let failures =
             Vec::from_iter(failures.map(|(error, offers)| format!("{}: {error}", offers.join(", "))));
-        let mut facts = Vec::from_iter(status.published_on.map(|date| format!("prices of {date}")));
-        facts.extend(
-            (is_downloading && status.pending > 0)
-                .then(|| format!("{} downloads are queued", status.pending)),
-        );
-        facts.extend(
-            (!status.unmatched.is_empty())
-                .then(|| format!("no product matches: {}", status.unmatched.join(", "))),
-        );
+        let published_on = status.tables.iter().map(|table| table.published_on).min();
+        let is_pending = is_downloading && status.pending > 0;
+        let gaps = if is_pending { Gaps::default() } else { Gaps::of(&region, &status.tables) };
+        let facts = match published_on {
+            None if !is_pending => vec!["no prices".to_owned()],
+            _ => Vec::from_iter(
+                [
+                    published_on.map(|date| format!("prices of {date}")),
+                    is_pending.then(|| format!("{} downloads are queued", status.pending)),
+                    (!gaps.names.is_empty()).then(|| format!("no price for: {}", gaps.names.join(", "))),
+                ]
+                .into_iter()
+                .flatten(),
+            ),
+        };
         let detail = format!("{region}: {}", [&facts[..], &failures].concat().join("; "));
         if !failures.is_empty() {
             Check::warning("aws prices", detail, PRICES_FAILED_REMEDY)
+        } else if gaps.is_faulty {
+            Check::warning("aws prices", detail, PRICES_GAP_REMEDY)
         } else if !is_downloading
-            && status.published_on.is_some_and(|date| (today - date).num_days() > PRICES_DAYS_MAX)
+            && published_on.is_some_and(|date| (today - date).num_days() > PRICES_DAYS_MAX)
         {
             Check::warning("aws prices", detail, PRICES_OLD_REMEDY)
         } else {

@@ -70,19 +70,17 @@ async fn a_region_that_a_run_lacked_is_downloaded_weekly_and_a_damaged_file_keep
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(
         quote(&executor, "eu-west-1").await,
-        json!({ "tables": [], "unlisted": [], "is_downloading": true })
+        json!({ "tables": [], "unlisted": [], "failed": [], "is_downloading": true })
     );
     quote(&executor, "xx-nowhere-1").await;
 
     assert!(download_due(&world).await > 0);
 
-    assert_eq!(quote(&executor, "eu-west-1").await["tables"][0]["prices"], json!({ KEY: "0.02" }));
+    assert_eq!(quote(&executor, "eu-west-1").await["tables"][1]["prices"], json!({ KEY: "0.02" }));
     assert_eq!(quote(&executor, "xx-nowhere-1").await["tables"], json!([]));
     let lines = checks(&world).await;
-    assert!(
-        lines.len() == 2 && lines[0].starts_with("ok eu-west-1: prices of 2026-05-04; no product matches:"),
-        "{lines:?}"
-    );
+    assert!(lines[0].starts_with("ok eu-west-1: prices of 2026-05-04; no price for: "), "{lines:?}");
+    assert_eq!(lines[1..], ["ok global: prices of 2026-05-04", "warning xx-nowhere-1: no prices"]);
     assert_eq!(download_due(&world).await, 0);
 
     let whole = files.rds.lock().unwrap().replace("0.02", "0.03");
@@ -164,4 +162,32 @@ async fn imported_prices_are_used_without_downloads_and_an_invalid_table_changes
     );
     assert_eq!(world.plane.count("SELECT count(*) FROM aws_prices").await, 1);
     assert!(checks(&world).await[0].starts_with("warning eu-west-1: prices of 2020-01-02"));
+}
+
+#[tokio::test]
+async fn a_run_and_doctor_tell_when_the_first_download_has_failed() {
+    let files = PriceFiles::start().await;
+    files.rds.lock().unwrap().truncate(20);
+    let world = world_with(&files).await;
+    world.trigger("plan").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    quote(&executor, "eu-west-1").await;
+
+    download_due(&world).await;
+
+    assert_eq!(quote(&executor, "eu-west-1").await["failed"], json!([["eu-west-1", "AmazonRDS"]]));
+    assert!(checks(&world).await[0].starts_with("warning eu-west-1"));
+}
+
+#[tokio::test]
+async fn doctor_warns_about_current_prices_that_lack_instances() {
+    let world = WorkspaceFixture::new().await;
+    let today = chrono::Utc::now().date_naive();
+    let table =
+        json!({ "region": "eu-west-1", "offer": "AmazonRDS", "published_on": today, "prices": { KEY: "1" } });
+    assert_eq!(as_root(&world, "PUT", "admin/aws-prices", table).await.0, StatusCode::NO_CONTENT);
+
+    let line = checks(&world).await.remove(0);
+
+    assert!(line.starts_with("warning eu-west-1") && line.contains(" instance, "), "{line}");
 }

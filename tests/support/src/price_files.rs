@@ -1,4 +1,4 @@
-//! AWS's bulk price files, with rows of our own for RDS in eu-west-1. It lists no other offer in any region.
+//! AWS's bulk price files, with rows of our own for EC2 and RDS in eu-west-1. It lists no other offer in any region.
 
 use std::sync::{Arc, Mutex};
 
@@ -12,6 +12,12 @@ const RDS: &str = "FormatVersion,v1.0\nPublication Date,2026-05-04T01:02:03Z\nOf
     A,OnDemand,0,Hrs,0.02,USD,Database Instance,db.t3.micro,PostgreSQL,,No license required,Single-AZ,EU-InstanceUsage:db.t3.micro\n\
     B,OnDemand,0,Hrs,1.02,USD,Database Instance,db.m5.4xlarge,PostgreSQL,,No license required,Single-AZ,EU-InstanceUsage:db.m5.4xl\n\
     C,OnDemand,0,GB-Mo,0.1,USD,Database Storage,,PostgreSQL,,,Single-AZ,EU-RDS:GP2-Storage\n";
+
+const EC2: &str = "Publication Date,2026-05-04T01:02:03Z\nOfferCode,AmazonEC2\n\
+    SKU,TermType,StartingRange,Unit,PricePerUnit,Currency,Product Family,Instance Type,Operating System,Tenancy,CapacityStatus,\
+    Pre Installed S/W,License Model,usageType\n\
+    I,OnDemand,0,Hrs,0.01,USD,Compute Instance,t3.micro,Linux,Shared,Used,NA,No License required,EU-BoxUsage:t3.micro\n\
+    V,OnDemand,0,GB-Mo,0.1,USD,Storage,,,,,,,EU-EBS:VolumeUsage.gp2\n";
 
 pub struct PriceFiles {
     pub url: String,
@@ -37,11 +43,12 @@ impl PriceFiles {
         let served = Arc::clone(&rds);
         let file = move |Path((offer, file)): Path<(String, String)>| {
             std::future::ready(match &*file {
-                "region_index.json" if offer == "AmazonRDS" => {
+                "region_index.json" if offer == "AmazonRDS" || offer == "AmazonEC2" => {
                     json!({ "regions": { "eu-west-1": {} } }).to_string()
                 }
                 "region_index.json" => json!({ "regions": {} }).to_string(),
                 "index.csv" => global(&offer),
+                _ if offer == "AmazonEC2" => EC2.to_owned(),
                 _ => served.lock().expect("no holder panics").clone(),
             })
         };

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use chrono::NaiveDate;
 use serde_json::json;
 
 use super::store::{self, Stored};
@@ -45,7 +44,7 @@ pub async fn quote(deps: &Deps, caller: &ExecutorCaller, wanted: &Wanted) -> Res
         store::request(&conn, wanted.keys().map(String::as_str)).await?;
     }
     let mut quotes = Quotes { is_downloading, ..Quotes::default() };
-    for Stored { region, offer, table, is_listed, .. } in
+    for Stored { region, offer, table, is_listed, error } in
         store::list(&conn, Some(wanted.keys().cloned().collect())).await?
     {
         match table {
@@ -54,6 +53,7 @@ pub async fn quote(deps: &Deps, caller: &ExecutorCaller, wanted: &Wanted) -> Res
                 quotes.tables.push(table);
             }
             None if !is_listed => quotes.unlisted.push((region, offer)),
+            None if error.is_some() => quotes.failed.push((region, offer)),
             None => {}
         }
     }
@@ -87,27 +87,19 @@ pub async fn import(deps: &Deps, ctx: &Ctx, table: &PriceTable) -> Result<(), Ru
 /// What a region has and lacks.
 #[derive(Default)]
 pub(crate) struct RegionStatus {
-    /// Of its oldest table.
-    pub(crate) published_on: Option<NaiveDate>,
+    pub(crate) tables: Vec<PriceTable>,
     /// The offers whose last download failed, by its error.
     pub(crate) failures: BTreeMap<String, Vec<String>>,
-    /// Kinds of products that its tables lack.
-    pub(crate) unmatched: Vec<&'static str>,
     pub(crate) pending: usize,
 }
 
-/// By region. One that AWS does not know is left out.
+/// By region.
 pub(crate) async fn status(query: &impl Query) -> Result<BTreeMap<String, RegionStatus>, DbError> {
     let mut regions = BTreeMap::<String, RegionStatus>::new();
-    for Stored { region, offer, table, error, .. } in
-        store::list(query, None).await?.into_iter().filter(|one| one.is_listed)
-    {
+    for Stored { region, offer, table, error, is_listed } in store::list(query, None).await? {
         let status = regions.entry(region).or_default();
-        status.pending += usize::from(table.is_none() && error.is_none());
-        if let Some(table) = table {
-            status.published_on = status.published_on.into_iter().chain([table.published_on]).min();
-            status.unmatched.extend(table.unmatched());
-        }
+        status.pending += usize::from(is_listed && table.is_none() && error.is_none());
+        status.tables.extend(table);
         if let Some(error) = error {
             status.failures.entry(error).or_default().push(offer);
         }

@@ -30,17 +30,23 @@ fn stored(row: &Row) -> Result<Stored, DbError> {
     Ok(Stored { region, offer, table, error: row.get("error"), is_listed: row.get("is_listed") })
 }
 
-const LIST: &str = "
-    SELECT region, offer, published_on, prices, error, is_listed FROM aws_prices
-    WHERE $1::text[] IS NULL OR region = ANY ($1) ORDER BY region, offer";
+macro_rules! select {
+    ($condition:literal) => {
+        concat!(
+            "SELECT region, offer, published_on, prices, error, is_listed FROM aws_prices WHERE ",
+            $condition
+        )
+    };
+}
+
+const LIST: &str = select!("$1::text[] IS NULL OR region = ANY ($1) ORDER BY region, offer");
 
 /// Those of some regions, or all.
 pub(super) async fn list(query: &impl Query, regions: Option<Vec<String>>) -> Result<Vec<Stored>, DbError> {
     query.query(LIST, &[&regions]).await?.iter().map(stored).collect()
 }
 
-const FIND: &str =
-    "SELECT region, offer, published_on, prices, error, is_listed FROM aws_prices WHERE id = $1";
+const FIND: &str = select!("id = $1");
 
 pub(super) async fn find(query: &impl Query, id: Uuid) -> Result<Option<Stored>, DbError> {
     query.query_opt(FIND, &[&id]).await?.as_ref().map(stored).transpose()
@@ -97,8 +103,7 @@ const SET_PRICES: &str = "
     WHERE region = $1 AND offer = $2";
 const INSERT: &str = "INSERT INTO aws_prices (region, offer) VALUES ($1, $2) ON CONFLICT DO NOTHING";
 
-const LOCK: &str = "
-    SELECT region, offer, published_on, prices, error, is_listed FROM aws_prices WHERE region = $1 AND offer = $2 FOR UPDATE";
+const LOCK: &str = select!("region = $1 AND offer = $2 FOR UPDATE");
 
 /// Locks the row of this table, and returns the prices that it has.
 pub(super) async fn lock(query: &impl Query, table: &PriceTable) -> Result<Option<PriceTable>, DbError> {

@@ -35,8 +35,8 @@ async fn with_the_real_provider_of_aws_a_budget_blocks_a_larger_database() {
         Estate::adjusted(&[("db/main.tf", &stack)], |options| options.provider_mirror = Some(mirror)).await;
     let download = format!("prices download --mirror {} --output prices.json --region", files.url);
     estate.expect(&format!("{download} eu-wset-1"), 1, &["AWS lists no prices for eu-wset-1"]).await;
-    estate.expect(&format!("{download} eu-west-1"), 0, &["Wrote 3 price tables"]).await;
-    estate.expect("prices import prices.json", 0, &["Imported 3 price tables"]).await;
+    estate.expect(&format!("{download} eu-west-1"), 0, &["Wrote 4 price tables"]).await;
+    estate.expect("prices import prices.json", 0, &["Imported 4 price tables"]).await;
     estate.plumb("integration set drift interval_hours=0", 0).await;
     estate.plumb("integration set budget mode=enforce monthly_increase_max=500", 0).await;
     estate.create("db", "").await;

@@ -165,6 +165,11 @@ struct ProviderJson {
 
 /// The managed resources of a plan in its order, then those that a targeted plan leaves alone.
 pub(super) fn read_resources(json: &[u8]) -> Result<Vec<Planned>, CostError> {
+    read_with_data(json).map(|(resources, _)| resources)
+}
+
+/// The same, and the data sources that were read during the plan.
+pub(super) fn read_with_data(json: &[u8]) -> Result<(Vec<Planned>, Vec<Planned>), CostError> {
     let plan: PlanJson = serde_json::from_str(&plans::decode(json)?)
         .map_err(|error| PlanUnreadable::NotAPlan(error.to_string()))?;
     let regions = regions(&plan.configuration, &plan.variables);
@@ -191,6 +196,8 @@ pub(super) fn read_resources(json: &[u8]) -> Result<Vec<Planned>, CostError> {
     if let Some(root) = plan.prior_state.values.and_then(|values| values.root_module) {
         collect(root, &mut in_state);
     }
+    let data = in_state.extract_if(.., |resource| resource.mode == "data");
+    let data = data.map(|resource| Planned::untouched(resource, None)).collect();
     let named: BTreeSet<String> = resources
         .iter()
         .flat_map(|resource| [Some(&resource.address), resource.previous_address.as_ref()])
@@ -203,14 +210,12 @@ pub(super) fn read_resources(json: &[u8]) -> Result<Vec<Planned>, CostError> {
         Planned::untouched(resource, region)
     }));
     resources.iter_mut().for_each(|resource| resource.expressions = keys.expressions(&resource.address));
-    Ok(resources)
+    Ok((resources, data))
 }
 
 /// Depth is bounded: the parser refuses JSON that is nested deeper than 128 levels.
 fn collect(module: ModuleJson, into: &mut Vec<StateResourceJson>) {
-    into.extend(
-        module.resources.into_iter().filter(|resource| !matches!(&*resource.mode, "data" | "ephemeral")),
-    );
+    into.extend(module.resources.into_iter().filter(|resource| resource.mode != "ephemeral"));
     for child in module.child_modules {
         collect(child, into);
     }

@@ -9,6 +9,8 @@ use super::support;
 use crate::costs::estimate::Side;
 use crate::costs::plan::Fate;
 
+/// The type under which a plan's `aws_ami` data sources are listed.
+pub(super) const IMAGES: &str = "data.aws_ami";
 const LINUX: &str = "Linux without licensed software is assumed";
 const SPOT: &str = "Spot capacity is priced as on-demand";
 const IMAGE_VOLUME: &str = "the image's root volume is not included";
@@ -30,18 +32,32 @@ struct Machines<'a> {
     is_spot: bool,
 }
 
+/// The operating system of the image that an attribute of `owner` names. `None` if no data source has read that image.
+fn system(owner: Resource<'_>, name: &'static str) -> Result<Option<&'static str>, String> {
+    let link = [owner.get(name)];
+    // After a new image is published, the data source no longer has the ID of a running instance.
+    let image = owner.find(IMAGES, &link, &["id"]).or_else(|| owner.find_by(IMAGES, &link, None, &[]));
+    match image.and_then(|one| one.get("platform_details").known_text().or(one.get("platform").known_text()))
+    {
+        None => Ok(None),
+        Some("Linux/UNIX") => Ok(Some("Linux")),
+        Some("Windows" | "windows") => Ok(Some("Windows")),
+        Some(other) => Err(format!("AWS prices do not cover images with {other}")),
+    }
+}
+
 impl<'a> Machines<'a> {
-    fn of_template(template: Resource<'a>, instance_type: &'a str, count: i64) -> Self {
+    fn of_template(template: Resource<'a>, instance_type: &'a str, count: i64) -> Result<Self, String> {
         let root = template.root();
-        Self {
+        Ok(Self {
             count,
             instance_type,
-            system: None,
+            system: system(template, "image_id")?,
             tenancy: root.block("placement").get("tenancy").text(),
             is_ebs_optimized: root.get("ebs_optimized").is_true(),
             is_monitored: root.block("monitoring").get("enabled").is_true(),
             is_spot: root.block("instance_market_options").get("market_type").is_set(),
-        }
+        })
     }
 
     fn charge(&self, resource: Resource<'_>) {
@@ -170,7 +186,10 @@ pub(super) fn instance(resource: Resource<'_>) -> Result<(), String> {
     Machines {
         count: 1,
         instance_type: or_inherited("instance_type").required_text()?,
-        system: None,
+        system: match template.filter(|_| !own.get("ami").is_given()) {
+            Some(template) => system(template, "image_id")?,
+            None => system(resource, "ami")?,
+        },
         tenancy: if own.get("host_id").is_given() { Some("host") } else { tenancy.text() },
         is_ebs_optimized: or_inherited("ebs_optimized").is_true(),
         is_monitored: own
@@ -231,7 +250,7 @@ pub(super) fn autoscaling_group(resource: Resource<'_>) -> Result<(), String> {
     let first = policy.block("launch_template").block("override");
     let instance_type = first.get("instance_type").or(Some(template.get("instance_type"))).required_text()?;
     let weight = first.get("weighted_capacity").positive().unwrap_or(1);
-    let mut machines = Machines::of_template(template, instance_type, (capacity + weight - 1) / weight);
+    let mut machines = Machines::of_template(template, instance_type, (capacity + weight - 1) / weight)?;
     let on_demand = policy.block("instances_distribution").get("on_demand_percentage_above_base_capacity");
     machines.is_spot |= on_demand.number().is_some_and(|percent| percent < 100);
     charge_with_template(resource, &machines, template);
@@ -250,11 +269,12 @@ fn charge_with_template<'a>(resource: Resource<'a>, machines: &Machines<'a>, tem
 fn of_launch_configuration(resource: Resource<'_>, count: i64) -> Result<(), String> {
     let found =
         resource.find("aws_launch_configuration", &[resource.get("launch_configuration")], &["id", "name"]);
-    let configuration = found.ok_or("its launch configuration is not in this plan")?.root();
+    let found = found.ok_or("its launch configuration is not in this plan")?;
+    let configuration = found.root();
     Machines {
         count,
         instance_type: configuration.get("instance_type").required_text()?,
-        system: None,
+        system: system(found, "image_id")?,
         tenancy: configuration.get("placement_tenancy").text(),
         is_ebs_optimized: configuration.get("ebs_optimized").is_true(),
         is_monitored: configuration.get("enable_monitoring").is_true(),
@@ -287,8 +307,8 @@ pub(super) fn node_group(resource: Resource<'_>) -> Result<(), String> {
         None => template.and_then(|one| one.get("instance_type").text()).unwrap_or("t3.medium"),
     };
     let is_windows = own.get("ami_type").text().is_some_and(|image| image.starts_with("WINDOWS"));
-    let mut machines = Machines::of_template(template.unwrap_or(resource), instance_type, count);
-    machines.system = Some(if is_windows { "Windows" } else { "Linux" });
+    let mut machines = Machines::of_template(template.unwrap_or(resource), instance_type, count)?;
+    machines.system.get_or_insert(if is_windows { "Windows" } else { "Linux" });
     machines.is_spot |= own.get("capacity_type").text() == Some("SPOT");
     match template.filter(|one| !mappings(*one).is_empty()) {
         Some(template) => charge_with_template(resource, &machines, template),

@@ -2,7 +2,8 @@
 
 use super::products::{
     CACHE_NODE, DATABASE, DATABASE_INSIGHTS, DATABASE_IOPS, DATABASE_STORAGE, DATABASE_SUPPORT,
-    DATABASE_THROUGHPUT, IO_OPTIMIZED_DATABASE, SEARCH_IOPS, SEARCH_NODE, SEARCH_STORAGE, TABLE_CAPACITY,
+    DATABASE_THROUGHPUT, IO_OPTIMIZED_DATABASE, SEARCH_IOPS, SEARCH_NODE, SEARCH_STORAGE, SERVERLESS,
+    TABLE_CAPACITY,
 };
 use super::resource::{Field, HOURS_PER_MONTH, Resource};
 use super::support;
@@ -166,12 +167,29 @@ pub(super) fn db_instance(resource: Resource<'_>) -> Result<(), String> {
     )
 }
 
+/// Charges the minimum capacity of Aurora Serverless. `version` is part of the usage type.
+fn serverless(resource: Resource<'_>, version: &str, minimum_tenths: i64) -> Result<(), String> {
+    if minimum_tenths > 0 {
+        let engine = Engine::read(resource.get("engine"), resource.get("license_model"))?;
+        let usage = format!("Aurora:Serverless{version}Usage");
+        resource.charge(&SERVERLESS, None, &[engine.name, &usage], (minimum_tenths * HOURS_PER_MONTH, 10));
+        resource.remark("it can scale, and further capacity is not included");
+    }
+    resource.note_usage();
+    Ok(())
+}
+
 /// Only a Multi-AZ DB cluster has instances of its own. Aurora's are separate resources.
 pub(super) fn rds_cluster(resource: Resource<'_>) -> Result<(), String> {
     let class = resource.get("db_cluster_instance_class");
     if !class.is_given() {
-        resource.note_usage();
-        return Ok(());
+        let scaling = resource.root().block("scaling_configuration");
+        let is_always_on = scaling.is_set() && !scaling.get("auto_pause").is_true();
+        return serverless(
+            resource,
+            "",
+            scaling.get("min_capacity").tenths().filter(|_| is_always_on).unwrap_or(0),
+        );
     }
     let (engine, class) =
         (Engine::read(resource.get("engine"), resource.get("license_model"))?, class.required_text()?);
@@ -182,18 +200,26 @@ pub(super) fn rds_cluster(resource: Resource<'_>) -> Result<(), String> {
 
 pub(super) fn rds_cluster_instance(resource: Resource<'_>) -> Result<(), String> {
     let class = resource.get("instance_class").required_text()?;
-    if class == "db.serverless" {
-        resource.note_usage();
-        return Ok(());
-    }
     let cluster = resource.find(
         "aws_rds_cluster",
         &[resource.get("cluster_identifier")],
         &["id", "cluster_identifier"],
     );
-    let engine = Engine::read(resource.get("engine"), resource.get("license_model"))?;
     let is_io_optimized =
         cluster.is_some_and(|cluster| cluster.get("storage_type").text() == Some("aurora-iopt1"));
+    if class == "db.serverless" {
+        let scaling = cluster.map(|cluster| cluster.root().block("serverlessv2_scaling_configuration"));
+        let minimum = scaling.and_then(|scaling| scaling.get("min_capacity").tenths());
+        if minimum.is_none() {
+            resource.remark("its cluster's minimum capacity is not in this plan, and is not included");
+        }
+        return serverless(
+            resource,
+            if is_io_optimized { "V2IOOptimized" } else { "V2" },
+            minimum.unwrap_or(0),
+        );
+    }
+    let engine = Engine::read(resource.get("engine"), resource.get("license_model"))?;
     if cluster.is_none() {
         resource.remark("its cluster is not in this plan, so Aurora Standard is assumed");
     }

@@ -23,11 +23,11 @@ use serde::{Deserialize, Serialize};
 pub use self::resource::{Bill, Part};
 use self::resource::{ByKind, Resource};
 pub use self::table::{
-    GLOBAL, PUBLIC_URL, PriceTable, TableReader, file_path, index_path, is_region, lists_region, offers,
+    GLOBAL, Gaps, PUBLIC_URL, PriceTable, TableReader, file_path, index_path, is_region, lists_region, offers,
 };
 use super::estimate::{Side, assemble};
 use super::model::Price;
-use super::plan::{Fate, Planned, read_resources};
+use super::plan::{Fate, Planned, read_with_data};
 use super::{CostError, CostReport, Decimal, free};
 
 /// The keys that a plan needs, by region.
@@ -47,6 +47,8 @@ pub struct Quotes {
     pub tables: Vec<PriceTable>,
     /// The regions and offers that AWS does not list.
     pub unlisted: Vec<(String, String)>,
+    /// Those that have no table because their download has failed.
+    pub failed: Vec<(String, String)>,
     /// Whether the server fetches missing tables.
     pub is_downloading: bool,
 }
@@ -61,8 +63,9 @@ pub struct AwsPlan {
 impl AwsPlan {
     /// `today` decides which versions are in extended support.
     pub fn read(plan: &[u8], today: NaiveDate) -> Result<Self, CostError> {
-        let mut resources = read_resources(plan)?;
-        let mut all = ByKind::new();
+        let (mut resources, data) = read_with_data(plan)?;
+        let images = data.iter().filter(|one| one.kind == "aws_ami");
+        let mut all = ByKind::from([(compute::IMAGES, images.collect())]);
         resources.iter().for_each(|one| all.entry(&one.kind).or_default().push(one));
         let mut bills = BTreeMap::<_, [Option<Bill>; 2]>::new();
         for planned in resources.iter().filter(|one| !one.is_without_bills) {
@@ -133,11 +136,19 @@ impl Quotes {
     fn find(&self, Part { product, region, key, .. }: &Part) -> Result<Decimal, String> {
         let table = self.tables.iter().find(|table| table.region == *region && table.offer == product.offer);
         let Some(table) = table else {
-            if self.unlisted.iter().any(|(own, offer)| own == region && offer == product.offer) {
-                return Err(format!("AWS lists no {} prices for {region}", product.offer));
-            }
-            let verb = if self.is_downloading { "downloaded yet" } else { "imported" };
-            return Err(format!("the {} prices for {region} are not {verb}", product.offer));
+            let offer = product.offer;
+            let is_in = |list: &[(String, String)]| list.iter().any(|one| one.0 == *region && one.1 == offer);
+            return Err(if is_in(&self.unlisted) {
+                format!("AWS lists no {offer} prices for {region}")
+            } else if !self.is_downloading {
+                format!("the {offer} prices for {region} are not imported")
+            } else if is_in(&self.failed) {
+                format!(
+                    "the download of the {offer} prices for {region} has failed; `plumb doctor` names the cause"
+                )
+            } else {
+                format!("the {offer} prices for {region} are not downloaded yet")
+            });
         };
         let name = Vec::from_iter(key.split('|').filter(|word| !word.is_empty())).join(", ");
         match table.prices.get(key) {
@@ -192,6 +203,9 @@ fn bill(planned: &Planned, side: Side, all: &ByKind<'_>, today: NaiveDate) -> Op
                     resource.note_usage()
                 }
                 "api_gateway_stage" if !resource.get("cache_cluster_enabled").is_true() => {}
+                "autoscaling_schedule" | "appautoscaling_scheduled_action" => {
+                    resource.remark("the capacity that it schedules is not included");
+                }
                 _ if free::is_free(&planned.kind) => {}
                 _ if metered::is_metered(other) => resource.note_usage(),
                 _ => bill.borrow_mut().fault = Some(format!("AWS prices do not cover {}", planned.kind)),

@@ -143,6 +143,12 @@ products! {
     ).by(DATABASE_KEY);
     IO_OPTIMIZED_DATABASE = Product::new("I/O-Optimized database", RDS, &["InstanceUsageIOOptimized:*"], HOURS)
         .by(DATABASE_KEY);
+    SERVERLESS = Product::new(
+        "Aurora capacity",
+        RDS,
+        &["Aurora:ServerlessUsage", "Aurora:ServerlessV2Usage", "Aurora:ServerlessV2IOOptimizedUsage"],
+        &["ACU-Hr"],
+    ).by(&[Engine, Usage]);
     DATABASE_STORAGE = Product::new("database storage", RDS, &["RDS:*"], GB)
         .equal(&[(Family, &["Database Storage"]), (Edition, &[""])])
         .by(&[Engine, Usage]);

@@ -67,6 +67,8 @@ pub(super) struct Field<'a> {
     value: &'a Value,
     unknown: &'a Value,
     expression: &'a Value,
+    /// Whether its resource is updated in place, so that the provider fills in no default.
+    is_update: bool,
     bill: &'a RefCell<Bill>,
 }
 
@@ -83,6 +85,7 @@ impl<'a> Resource<'a> {
             value: &values.attributes,
             unknown: &values.unknown,
             expression: expressions,
+            is_update: *fate == Fate::Changes && after.attributes["id"].is_string(),
             bill: self.bill,
         }
     }
@@ -230,12 +233,22 @@ impl<'a> Field<'a> {
     }
 
     pub(super) fn items(self) -> Vec<Self> {
+        // A plan does not tell a `dynamic` block over unknown values from blocks that the provider fills in.
+        if self.is_unknown() && !self.is_written() {
+            self.remark(format!("{} is known only after the apply, so its default is assumed", self.name));
+        }
         let count = self.read(|value| value.as_array().map(Vec::len));
         (0..count.unwrap_or(0)).map(|at| self.item(at)).collect()
     }
 
     pub(super) fn is_set(self) -> bool {
         !self.value.is_null() && self.value != ""
+    }
+
+    /// A number with at most one decimal place, in tenths.
+    pub(super) fn tenths(self) -> Option<i64> {
+        let is_valid = |tenths: &i64| (0..=NUMBER_MAX).contains(tenths);
+        self.read(|value| value.as_f64().map(|number| (number * 10.0).round() as i64).filter(is_valid))
     }
 
     /// Whether it is known only after the apply. So is an optional attribute that the provider fills in.
@@ -310,7 +323,7 @@ impl<'a> Field<'a> {
             // A variable can be null, and then the provider fills in its default.
             let is_input =
                 |one: &str| matches!(one.split('.').next(), Some("var" | "local" | "each" | "count"));
-            if !references.iter().filter_map(Value::as_str).all(is_input) {
+            if self.is_update || !references.iter().filter_map(Value::as_str).all(is_input) {
                 self.bill.borrow_mut().fault = Some(self.lack());
             } else {
                 self.remark(format!(

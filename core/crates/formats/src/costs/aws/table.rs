@@ -6,7 +6,7 @@ use chrono::NaiveDate;
 use csv_core::ReadRecordResult;
 use serde::{Deserialize, Serialize};
 
-use super::products::{ALL, Column, Product};
+use super::products::{ALL, Column, DATABASE, INSTANCE, Product, VOLUME, ZONE};
 use crate::costs::Decimal;
 
 /// Where AWS publishes its prices.
@@ -107,15 +107,26 @@ impl PriceTable {
             Ok(())
         }
     }
+}
 
-    /// The kinds of products of which it has no price at all.
-    pub fn unmatched(&self) -> Vec<&'static str> {
-        let priced = self.prices.iter().filter(|(_, price)| price.is_some());
-        let names = BTreeSet::from_iter(priced.filter_map(|(key, _)| key.split('|').next()));
-        products_of(&self.region, &self.offer)
-            .map(|product| product.name)
-            .filter(|name| !names.contains(name))
-            .collect()
+/// The kinds of products that have no price at all in a region.
+#[derive(Default)]
+pub struct Gaps {
+    pub names: Vec<&'static str>,
+    /// Whether one of them is sold in every region, so that its tables must be incomplete.
+    pub is_faulty: bool,
+}
+
+impl Gaps {
+    pub fn of(region: &str, tables: &[PriceTable]) -> Self {
+        let priced = tables.iter().flat_map(|table| &table.prices).filter(|(_, price)| price.is_some());
+        let priced = BTreeSet::from_iter(priced.filter_map(|(key, _)| key.split('|').next()));
+        let products = offers(region).into_iter().flat_map(|offer| products_of(region, offer));
+        let names =
+            Vec::from_iter(products.map(|product| product.name).filter(|name| !priced.contains(name)));
+        let is_faulty =
+            [&INSTANCE, &VOLUME, &DATABASE, &ZONE].iter().any(|product| names.contains(&product.name));
+        Self { names, is_faulty }
     }
 }
 

@@ -307,3 +307,80 @@ fn quantities_leave_out_what_is_included() {
         );
     }
 }
+
+#[test]
+fn an_instance_is_priced_with_the_system_of_its_image() {
+    for (details, ami, expected) in [
+        ("Windows", "ami-new", Ok("instance|Windows|Shared|a.large")),
+        ("Windows", "ami-earlier", Ok("instance|Windows|Shared|a.large")),
+        ("Linux/UNIX", "ami-new", Ok("instance|Linux|Shared|a.large")),
+        ("SUSE Linux", "ami-new", Err("AWS prices do not cover images with SUSE Linux")),
+    ] {
+        let image = json!({ "address": "data.aws_ami.it", "mode": "data", "type": "aws_ami",
+                            "values": { "id": "ami-new", "platform_details": details } });
+        let expressions = json!({ "ami": { "references": ["data.aws_ami.it.id", "data.aws_ami.it"] } });
+        let block =
+            json!({ "address": "aws_instance.it", "provider_config_key": "aws", "expressions": expressions });
+        let instance = json!({ "instance_type": "a.large", "ami": ami, "region": "eu-west-1" });
+        let plan = json!({
+            "format_version": "1.2", "resource_changes": [created("aws_instance.it", instance)],
+            "prior_state": { "values": { "root_module": { "resources": [image] } } },
+            "configuration": { "root_module": { "resources": [block] } },
+        });
+
+        let plan = AwsPlan::read(plan.to_string().as_bytes(), NaiveDate::default()).unwrap();
+
+        let bill = plan.bill("aws_instance.it").unwrap();
+        assert_eq!(bill.fault.as_deref().map_or_else(|| Ok(&*bill.parts[0].key), Err), expected);
+        assert!(!bill.remarks.iter().any(|remark| remark.contains("Linux")), "{bill:?}");
+    }
+}
+
+#[test]
+fn aurora_serverless_costs_its_minimum_capacity_unless_it_pauses() {
+    let hours = |cluster: Value, address| {
+        let instance = json!({ "instance_class": "db.serverless", "engine": "aurora-mysql", "cluster_identifier": "db" });
+        let mut cluster = created("aws_rds_cluster.it", cluster);
+        cluster["change"]["after"]["cluster_identifier"] = json!("db");
+        cluster["change"]["after"]["engine"] = json!("aurora-mysql");
+        let plan = plan(&[cluster, created("aws_rds_cluster_instance.it", instance)], json!([]));
+        plan.bill(address).unwrap().parts.first().map(|part| part.units / part.divisor)
+    };
+    let second =
+        |minimum: f64| json!({ "serverlessv2_scaling_configuration": [{ "min_capacity": minimum }] });
+    let first =
+        |pauses: bool| json!({ "scaling_configuration": [{ "min_capacity": 2, "auto_pause": pauses }] });
+
+    assert_eq!(hours(second(0.5), "aws_rds_cluster_instance.it"), Some(365));
+    assert_eq!(hours(second(0.5), "aws_rds_cluster.it"), None);
+    assert_eq!(hours(second(0.0), "aws_rds_cluster_instance.it"), None);
+    assert_eq!(hours(first(false), "aws_rds_cluster.it"), Some(1460));
+    assert_eq!(hours(first(true), "aws_rds_cluster.it"), None);
+}
+
+#[test]
+fn an_unknown_size_in_an_update_is_no_saving() {
+    let (before, after) = (json!({ "id": "vol", "size": 500 }), json!({ "id": "vol" }));
+    let volume = change("aws_ebs_volume.it", "update", before, after, json!({ "size": true }));
+    let expressions = json!({ "size": { "references": ["var.size"] } });
+    let block =
+        json!({ "address": "aws_ebs_volume.it", "provider_config_key": "aws", "expressions": expressions });
+
+    let report = estimate(&plan(&[volume], json!([block])));
+
+    assert_eq!((report.unpriced, report.resources[0].delta), (1, None));
+}
+
+#[test]
+fn fixed_charges_without_a_rule_leave_a_resource_without_a_price() {
+    for (kind, values) in [
+        ("autoscaling_group", json!({ "min_size": 1, "warm_pool": [{ "pool_state": "Running" }] })),
+        ("db_instance", json!({ "dedicated_log_volume": true })),
+        ("lb", json!({ "minimum_load_balancer_capacity": [{ "capacity_units": 100 }] })),
+    ] {
+        let report = estimate(&plan(&[created(&format!("aws_{kind}.it"), values)], json!([])));
+        assert!(report.resources[0].reason.as_ref().unwrap().ends_with("has no price"), "{kind}");
+    }
+    let schedule = estimate(&plan(&[created("aws_autoscaling_schedule.it", json!({}))], json!([])));
+    assert_eq!(schedule.resources[0].remarks, ["the capacity that it schedules is not included"]);
+}
