@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The `provider_config_key` and the `expressions` of each resource block.
 pub(super) struct ProviderKeys(BTreeMap<String, (String, Arc<Value>)>);
@@ -12,7 +12,7 @@ impl ProviderKeys {
     /// Reads `configuration.root_module`.
     pub(super) fn new(root_module: &Value) -> Self {
         let mut keys = Self(BTreeMap::new());
-        keys.add(root_module, "");
+        keys.add(root_module, "", &Value::Null);
         keys
     }
 
@@ -27,20 +27,52 @@ impl ProviderKeys {
     }
 
     /// Depth is bounded by the JSON parser.
-    fn add(&mut self, module: &Value, prefix: &str) {
+    fn add(&mut self, module: &Value, prefix: &str, inputs: &Value) {
         for resource in module["resources"].as_array().into_iter().flatten() {
             if let (Some(address), Some(key)) =
                 (resource["address"].as_str(), resource["provider_config_key"].as_str())
             {
                 self.0.insert(
                     format!("{prefix}{address}"),
-                    (key.to_owned(), Arc::new(resource["expressions"].clone())),
+                    (key.to_owned(), Arc::new(traced(&resource["expressions"], inputs))),
                 );
             }
         }
         for (name, call) in module["module_calls"].as_object().into_iter().flatten() {
-            self.add(&call["module"], &format!("{prefix}module.{name}."));
+            self.add(
+                &call["module"],
+                &format!("{prefix}module.{name}."),
+                &traced(&call["expressions"], inputs),
+            );
         }
+    }
+}
+
+/// Whether a reference names something other than an attribute of a resource, a data source or a module.
+pub(super) fn is_input(reference: &Value) -> bool {
+    matches!(
+        reference.as_str().and_then(|one| one.split('.').next()),
+        Some("var" | "local" | "each" | "count")
+    )
+}
+
+/// Adds the reference `caller` to each expression that only reads a variable which the module's caller sets from an attribute.
+fn traced(expressions: &Value, inputs: &Value) -> Value {
+    let is_computed = |variable: &Value| {
+        let input =
+            variable.as_str().and_then(|one| inputs[one.strip_prefix("var.")?]["references"].as_array());
+        input.is_some_and(|references| !references.iter().all(is_input))
+    };
+    let field = |(name, value): (&String, &Value)| match (&**name, value.as_array().map(Vec::as_slice)) {
+        ("references", Some([variable])) if is_computed(variable) => {
+            (name.clone(), json!([variable, "caller"]))
+        }
+        _ => (name.clone(), traced(value, inputs)),
+    };
+    match expressions {
+        Value::Array(blocks) => blocks.iter().map(|block| traced(block, inputs)).collect(),
+        Value::Object(fields) => fields.iter().map(field).collect(),
+        other => other.clone(),
     }
 }
 

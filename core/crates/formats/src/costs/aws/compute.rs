@@ -152,7 +152,7 @@ fn find_template<'a>(
     names: [&'static str; 2],
 ) -> Result<Resource<'a>, String> {
     let found = resource.find("aws_launch_template", &names.map(|name| link.get(name)), &["id", "name"]);
-    let template = found.ok_or("its launch template is not in this plan")?;
+    let template = found.ok_or("the plan does not identify its launch template")?;
     let version = match link.get("version") {
         version if version.is_unknown() && version.is_written() => None,
         version => match version.known_text() {
@@ -243,8 +243,7 @@ pub(super) fn autoscaling_group(resource: Resource<'_>) -> Result<(), String> {
         }
         _ => find_template(resource, own.block("launch_template"), ["id", "name"])?,
     };
-    let overrides = policy.block("launch_template").get("override").items();
-    if overrides.len() > 1 {
+    if policy.is_set() && policy.block("launch_template").get("override").items().len() > 1 {
         resource.remark("the first of its instance types is assumed");
     }
     let first = policy.block("launch_template").block("override");
@@ -269,7 +268,7 @@ fn charge_with_template<'a>(resource: Resource<'a>, machines: &Machines<'a>, tem
 fn of_launch_configuration(resource: Resource<'_>, count: i64) -> Result<(), String> {
     let found =
         resource.find("aws_launch_configuration", &[resource.get("launch_configuration")], &["id", "name"]);
-    let found = found.ok_or("its launch configuration is not in this plan")?;
+    let found = found.ok_or("the plan does not identify its launch configuration")?;
     let configuration = found.root();
     Machines {
         count,
@@ -345,7 +344,7 @@ pub(super) fn ecs_service(resource: Resource<'_>) -> Result<(), String> {
     let link = resource.get("task_definition");
     let family = link.known_text().and_then(|name| name.rsplit('/').next()?.split(':').next());
     let task = resource.find_by("aws_ecs_task_definition", &[link], family, &["family"]);
-    let task = task.ok_or("its task definition is not in this plan")?.root();
+    let task = task.ok_or("the plan does not identify its task definition")?.root();
     let platform = task.block("runtime_platform");
     let is_windows =
         platform.get("operating_system_family").text().is_some_and(|name| name.starts_with("WINDOWS"));

@@ -11,6 +11,7 @@ use super::table::GLOBAL;
 use crate::costs::estimate::Side;
 use crate::costs::model::BILLED_BY_USE;
 use crate::costs::plan::{Fate, Planned};
+use crate::costs::providers::is_input;
 
 pub(super) const HOURS_PER_MONTH: i64 = 730;
 const NUMBER_MAX: i64 = 1_000_000_000;
@@ -186,17 +187,22 @@ impl<'a> Resource<'a> {
             Vec::from_iter(references.filter_map(Value::as_str).map(|one| format!("{module}{one}")));
         let is_referenced = |address: &str| references.iter().any(|one| one == address);
         let is_in_block = |address: &str| is_referenced(&address[..address.len() - index_of(address).len()]);
-        let shares_index =
-            is_referenced(&format!("{module}count.index")) || is_referenced(&format!("{module}each.key"));
-        let referenced = only(&is_referenced)
-            .or_else(|| only(&is_in_block))
-            .or_else(|| only(&|address| shares_index && is_in_block(address) && index_of(address) == index));
+        let referenced = only(&is_referenced).or_else(|| only(&is_in_block));
         if referenced.is_some() || name.is_some() || !links.iter().any(|link| link.is_unknown()) {
             return referenced;
         }
-        // The plan omits locals and dynamic blocks, but an unknown name comes from one of its own resources.
+        // The plan omits index expressions, locals and dynamic blocks, but an unknown name comes from one of its own resources.
         let beside = format!("{module}{kind}.");
-        let assumed = only(&|address| address.starts_with(&beside)).or_else(|| only(&|_| true))?;
+        let uses = |names: &[&str]| names.iter().any(|name| is_referenced(&format!("{module}{name}")));
+        let shares_index = |address: &str| match is_in_block(address) {
+            true => uses(&["count.index", "each.key"]),
+            false => {
+                address.starts_with(&beside) && uses(&["each.value.id", "each.value.name", "each.value.arn"])
+            }
+        };
+        let assumed = only(&|address| shares_index(address) && index_of(address) == index)
+            .or_else(|| only(&|address| address.starts_with(&beside)))
+            .or_else(|| only(&|_| true))?;
         self.remark(format!("it is assumed to use {}", assumed.planned.address));
         Some(assumed)
     }
@@ -235,7 +241,7 @@ impl<'a> Field<'a> {
     pub(super) fn items(self) -> Vec<Self> {
         // A plan does not tell a `dynamic` block over unknown values from blocks that the provider fills in.
         if self.is_unknown() && !self.is_written() {
-            self.remark(format!("{} is known only after the apply, so its default is assumed", self.name));
+            self.remark(format!("it is assumed to have no {}", self.name));
         }
         let count = self.read(|value| value.as_array().map(Vec::len));
         (0..count.unwrap_or(0)).map(|at| self.item(at)).collect()
@@ -321,9 +327,7 @@ impl<'a> Field<'a> {
         if !self.is_set() {
             let references = self.expression["references"].as_array().filter(|_| self.is_unknown())?;
             // A variable can be null, and then the provider fills in its default.
-            let is_input =
-                |one: &str| matches!(one.split('.').next(), Some("var" | "local" | "each" | "count"));
-            if self.is_update || !references.iter().filter_map(Value::as_str).all(is_input) {
+            if self.is_update || !references.iter().all(is_input) {
                 self.bill.borrow_mut().fault = Some(self.lack());
             } else {
                 self.remark(format!(

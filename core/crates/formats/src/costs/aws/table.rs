@@ -120,6 +120,9 @@ pub struct Gaps {
 impl Gaps {
     pub fn of(region: &str, tables: &[PriceTable]) -> Self {
         let priced = tables.iter().flat_map(|table| &table.prices).filter(|(_, price)| price.is_some());
+        // The other instance prices are of little use without these.
+        let priced = priced
+            .filter(|(key, _)| !key.starts_with("instance|") || key.starts_with("instance|Linux|Shared|"));
         let priced = BTreeSet::from_iter(priced.filter_map(|(key, _)| key.split('|').next()));
         let products = offers(region).into_iter().flat_map(|offer| products_of(region, offer));
         let names =

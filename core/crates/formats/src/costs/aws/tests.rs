@@ -200,7 +200,15 @@ fn a_new_template_is_found_by_its_reference_and_never_guessed_among_several() {
     let report = estimate(&plan(&changes, blocks));
 
     assert_eq!(report.resources[0].after, "73".parse().ok());
-    assert_eq!(report.resources[1].reason.as_deref(), Some("its launch template is not in this plan"));
+    assert_eq!(
+        report.resources[0]
+            .remarks
+            .iter()
+            .filter(|one| one.ends_with("use aws_launch_template.it[1]"))
+            .count(),
+        1
+    );
+    assert_eq!(report.resources[1].reason.as_deref(), Some("the plan does not identify its launch template"));
 }
 
 #[test]
@@ -383,4 +391,24 @@ fn fixed_charges_without_a_rule_leave_a_resource_without_a_price() {
     }
     let schedule = estimate(&plan(&[created("aws_autoscaling_schedule.it", json!({}))], json!([])));
     assert_eq!(schedule.resources[0].remarks, ["the capacity that it schedules is not included"]);
+}
+
+#[test]
+fn a_module_variable_is_unknown_only_if_its_caller_computes_it() {
+    let reads = |name: &str, reference: &str| json!({ name: { "references": [reference] } });
+    for (argument, has_price) in [("terraform_data.it.output", false), ("var.size", true)] {
+        let block = json!({ "address": "aws_ebs_volume.it", "provider_config_key": "aws", "expressions": reads("size", "var.inner") });
+        let inner = json!({ "b": { "expressions": reads("inner", "var.outer"), "module": { "resources": [block] } } });
+        let outer =
+            json!({ "a": { "expressions": reads("outer", argument), "module": { "module_calls": inner } } });
+        let (address, after) = ("module.a.module.b.aws_ebs_volume.it", json!({ "region": "eu-west-1" }));
+        let plan = json!({
+            "format_version": "1.2", "configuration": { "root_module": { "module_calls": outer } },
+            "resource_changes": [change(address, "create", Value::Null, after, json!({ "size": true }))],
+        });
+
+        let plan = AwsPlan::read(plan.to_string().as_bytes(), NaiveDate::default()).unwrap();
+
+        assert_eq!(plan.bill(address).unwrap().fault.is_none(), has_price, "{argument}");
+    }
 }
