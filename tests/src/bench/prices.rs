@@ -104,7 +104,8 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         ("PLUMBLINE_AWS_PRICES", &*url),
         ("PLUMBLINE_PROVIDER_MIRROR", mirror.to_str().context("not UTF-8")?),
     ];
-    let server = Server::start_with(&["--scan", "off"], &settings).await?;
+    let server =
+        Server::start_with(&["--scan", "off", "--wakes", "once", "--sweep-seconds", "1"], &settings).await?;
     let (pid, reading) = (server.processes()[0], baseline());
 
     let (began, cpu, (idle, _)) = (Instant::now(), own_cpu_milliseconds(pid), memory_megabytes(pid)?);
