@@ -137,7 +137,8 @@ test_late_casualty() {
   # A pod's image can be replaced without an edit of its StatefulSet.
   logged kubectl --namespace "$(instance "$first" .namespace)" set image "pod/$(instance "$first" .release_name)-0" "*=$registry/postgres-crashing:test"
   wait_for "$OPERATION_SECONDS" "the halt" fleet_has '.rollout.state == "halted"'
-  expect_fleet '.down == 1 and .behind == 1'
+  # The first runs an image that is not in the catalog, and the second was not upgraded.
+  expect_fleet '.down == 1 and .behind == 2'
   logged kubectl --namespace "$(instance "$first" .namespace)" delete pod "$(instance "$first" .release_name)-0"
 }
 
