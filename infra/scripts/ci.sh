@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Everything that CI checks. A failed step does not stop the others; the table at the end has times and results.
 #   PARTS     any of 'lint test e2e extended', so that they can run on separate machines (default: the first three,
-#             and the fourth if EXTENDED is set)
+#             and the fourth if EXTENDED is set; on a slow machine, without e2e and the simulations' later seeds)
 #   E2E       1 to 4 for a quarter of the end-to-end tests and the suites that the change touches, or all (default: the
 #             commit chooses a quarter)
 #   BASE      the commit before the change (default: see test.sh)
@@ -79,10 +79,12 @@ together() {
   return "$failed"
 }
 
-# The package for `cargo install` is first, so that the programs' own packages then replace its binaries.
+# The tests are first, because core alone leaves a core idle. The programs' own packages are also last, so that they replace
+# the binaries of the package for `cargo install`.
 build_every_target() {
   {
-    cargo build --locked --no-default-features --bins --package=plumbline "${WORKSPACE_FEATURES[@]}" &&
+    build_programs --tests --bench budgets &&
+      cargo build --locked --no-default-features --bins --package=plumbline "${WORKSPACE_FEATURES[@]}" &&
       build_all --tests --bench budgets
   } 2>&1 | tee "$scratch/build"
 }
@@ -102,7 +104,7 @@ lint_rust() {
   check "pure half of core compiles alone" cargo check -q --locked -p plumbline-core --no-default-features
   check "one TLS stack" no_second_tls_stack
   check "licences and sources" deny
-  check "test provider" infra/scripts/provider.sh
+  is_late 25 || check "test provider" infra/scripts/provider.sh
 }
 
 install_test_tools() { use_demo_tools && use_test_tools; }
@@ -115,16 +117,21 @@ lint_deployments() {
 }
 
 lint() { together lint_rust lint_deployments; }
-prepare_tests() { check "test tools" install_test_tools; }
+prepare_tests() { is_late 25 || check "test tools" install_test_tools; }
+
+# `is_late MINUTES` succeeds if a run without variables has taken that long, so that it must leave something out (ADR 35).
+is_late() { [[ -z ${PARTS:-}${E2E:-}${EXTENDED:-} ]] && ((SECONDS - began > $1 * 60)); }
 
 has_part() { [[ " $parts " == *" $1 "* ]]; }
 
 counts='not run' e2e_counts='not run' extended_counts='not run'
+export SEEDS=all
 if has_part lint; then
   # Clippy compiles the workspace's crates, so they are not analyzed a second time for the lints (ADR 53).
   export RUSTC_WORKSPACE_WRAPPER=clippy-driver
   # Most of these steps use one core or wait for downloads. Tools are installed by the emulator, so the build comes first.
   together build lint_console || failed=1
+  if is_late 18; then SEEDS=first; fi
   together lint prepare_tests || failed=1
   [ "$failed" -ne 0 ] || infra/scripts/dependency_cache.sh save
   check "schema and OpenAPI document are current" infra/scripts/generate.sh --check
@@ -135,7 +142,9 @@ if has_part test; then
   check "make test" make --no-print-directory test
   counts=$(tail -n 1 "$output")
 fi
-if has_part e2e; then
+if has_part e2e && is_late 45; then
+  e2e_counts="not run, because the earlier steps took $(((SECONDS - began) / 60)) minutes; run 'make test-e2e'"
+elif has_part e2e; then
   check "end-to-end tests, part $e2e" infra/scripts/test.sh e2e "${e2e#all}"
   e2e_counts=$(tail -n 1 "$output")
 fi

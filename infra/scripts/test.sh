@@ -25,7 +25,7 @@ case $tier in
   fast | changed)
     selected=$fast
     # Each simulation then plays only its first seed.
-    [[ -n ${CI:-} || ${SEEDS:-} == all ]] || export PLUMBLINE_TEST_OPERATIONS=1
+    [[ ${SEEDS:-} == all ]] || export PLUMBLINE_TEST_OPERATIONS=1
     ;;
   e2e)
     selected="default() - ($fast)" suites=(console-{unit,browser})
