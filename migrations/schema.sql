@@ -242,7 +242,7 @@ CREATE OR REPLACE FUNCTION public.branch_runs(workspace uuid, url text, ref text
 AS $function$
     SELECT r.id, r.command, r.status, r.status_reason, r.has_changes, r.started_at, r.planned_at, r.apply_begun_at
     FROM public.runs r
-    WHERE r.workspace_id = workspace AND r.pull_request_id IS NULL
+    WHERE r.workspace_id = workspace AND r.pull_request_id IS NULL AND r.trigger_source <> 'rehearsal'
       AND public.is_whole_run(r.options) AND NOT r.options @> '{"refresh": false}'
       -- These plans have changes whatever the code says.
       AND (r.apply_begun_at IS NOT NULL OR CASE WHEN r.command = 'destroy' THEN r.status = 'failed' AND r.planned_at IS NULL
@@ -259,7 +259,7 @@ AS $function$
       AND (r.is_commit_pinned IS NOT TRUE OR r.command = 'destroy' OR (
           SELECT tip.commit_sha = r.commit_sha OR tip.created_at < r.commit_seen_at FROM public.runs tip
           WHERE tip.workspace_id = workspace AND tip.id < r.id AND tip.branch = ref AND tip.pull_request_id IS NULL
-            AND tip.is_commit_pinned IS NOT TRUE AND tip.commit_sha IS NOT NULL
+            AND tip.is_commit_pinned IS NOT TRUE AND tip.commit_sha IS NOT NULL AND tip.trigger_source <> 'rehearsal'
           ORDER BY tip.id DESC LIMIT 1) IS NOT FALSE)
 $function$
 ;
@@ -2602,6 +2602,31 @@ CREATE TABLE redacted_outputs (
     CONSTRAINT redacted_outputs_workspace_id_fkey FOREIGN KEY (workspace_id) REFERENCES workspaces(id) ON DELETE CASCADE
 );
 
+CREATE TABLE rehearsal_workspaces (
+    rehearsal_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    run_id uuid,
+    findings jsonb,
+    CONSTRAINT rehearsal_workspaces_business_unit_id_rehearsal_id_fkey FOREIGN KEY (business_unit_id, rehearsal_id) REFERENCES rehearsals(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT rehearsal_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT rehearsal_workspaces_pkey PRIMARY KEY (rehearsal_id, workspace_id),
+    CONSTRAINT rehearsal_workspaces_run_id_key UNIQUE (run_id)
+);
+
+CREATE TABLE rehearsals (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    upgrade jsonb NOT NULL,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    is_installed boolean DEFAULT false NOT NULL,
+    is_cancelled boolean DEFAULT false NOT NULL,
+    refusal text,
+    CONSTRAINT rehearsals_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT rehearsals_business_unit_id_id_key UNIQUE (business_unit_id, id),
+    CONSTRAINT rehearsals_pkey PRIMARY KEY (id)
+);
+
 CREATE TABLE rekey_columns (
     rekey_id uuid NOT NULL,
     table_name text NOT NULL,
@@ -3884,6 +3909,10 @@ CREATE INDEX quarantined_states_key ON public.quarantined_states USING btree (ke
 CREATE INDEX quarantined_states_of_workspace ON public.quarantined_states USING btree (workspace_id, id DESC);
 
 CREATE INDEX quarantined_states_store ON public.quarantined_states USING btree (store_id) WHERE (store_id IS NOT NULL);
+
+CREATE INDEX rehearsal_workspaces_of_workspace ON public.rehearsal_workspaces USING btree (workspace_id);
+
+CREATE INDEX rehearsal_workspaces_waiting ON public.rehearsal_workspaces USING btree (business_unit_id, rehearsal_id, workspace_id) WHERE ((run_id IS NULL) AND (findings IS NULL));
 
 CREATE UNIQUE INDEX rekeys_running ON public.rekeys USING btree (status) WHERE (status = 'running'::text);
 

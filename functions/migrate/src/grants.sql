@@ -651,3 +651,11 @@ GRANT SELECT, INSERT (region, offer) ON aws_prices TO plumbline_callback;
 GRANT SELECT, UPDATE ON aws_prices TO plumbline_outbound;
 GRANT SELECT, INSERT (region, offer), UPDATE (due_at), DELETE ON aws_prices TO plumbline_reconciler;
 GRANT SELECT (key, value) ON platform_config TO plumbline_callback;
+
+GRANT SELECT, INSERT, UPDATE (is_cancelled) ON rehearsals TO plumbline_api;
+GRANT SELECT, INSERT ON rehearsal_workspaces TO plumbline_api;
+GRANT SELECT ON rehearsals, rehearsal_workspaces TO plumbline_callback, plumbline_worker, plumbline_drift;
+GRANT UPDATE (is_installed, refusal) ON rehearsals TO plumbline_callback;
+GRANT UPDATE (findings) ON rehearsal_workspaces TO plumbline_callback;
+GRANT UPDATE (run_id, findings) ON rehearsal_workspaces TO plumbline_worker;
+GRANT SELECT (id, created_at), DELETE ON rehearsals TO plumbline_reconciler;

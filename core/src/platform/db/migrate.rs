@@ -201,6 +201,7 @@ migrations! {
     1228 "state_ancestry";
     1229 "state_names";
     1230 "aws_prices";
+    1231 "rehearsals";
 }
 
 const CREATE_TABLE: &str = "
