@@ -11,7 +11,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ("Resources", &["output", "resource", "drift", "inventory"]),
     ("State", &["state", "tf", "backend-config"]),
     ("Rules", &["rule", "gate", "policy", "approval-rule", "auto-apply", "exception"]),
-    ("Code", &["repo", "git-host", "module"]),
+    ("Code", &["repo", "git-host", "module", "upgrade"]),
     ("Services", &["catalog", "instance"]),
     ("Access", &["access", "user", "team", "api-key", "audit"]),
     ("You", &["whoami", "logout", "password", "session", "accept-invite", "doctor", "completions"]),

@@ -72,6 +72,7 @@ impl Target {
             (["inventory", "ignore", _], "rule") => Self::Listed(&lookups::IGNORE_RULES),
             (["schedule", _], "id") => Self::Listed(&lookups::SCHEDULES),
             (["session", _], "session") => Self::Listed(&lookups::SESSIONS),
+            (["upgrade", _], "id") => Self::Listed(&lookups::REHEARSALS),
             (["waiver", _], "id") => Self::Listed(&lookups::WAIVERS),
             _ => return None,
         })

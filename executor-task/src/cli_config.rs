@@ -4,9 +4,10 @@
 use std::fs::File;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use plumbline_formats::text_files;
+use serde_json::Value;
 
 use crate::child::Ended;
 use crate::error::StepError;
@@ -24,6 +25,34 @@ pub(crate) fn write(session: &Session) -> Result<(), StepError> {
     let blocks: String =
         Registry::not_in(&config, &session.settings).iter().map(Registry::direct_block).collect();
     save(session, &config, &blocks)
+}
+
+/// Like [`write`], but `plan` and `show` start these providers from these directories.
+pub(crate) fn write_with_overrides(
+    session: &Session,
+    providers: &[(String, PathBuf)],
+) -> Result<(), StepError> {
+    let mut config = of_operator(session)?;
+    if config.contains("dev_overrides") || config.trim_start().starts_with('{') {
+        return Err(StepError::Permanent("PLUMBLINE_CLI_CONFIG has dev_overrides, or is JSON".into()));
+    }
+    let block = dev_overrides(providers);
+    let is_line_start = |at: &usize| config[..*at].rsplit('\n').next().is_some_and(|it| it.trim().is_empty());
+    let existing = config.match_indices("provider_installation").map(|(at, _)| at).find(is_line_start);
+    // A configuration has one such block, in which the overrides must come first.
+    match existing.and_then(|at| Some(at + config[at..].find('{')? + 1)) {
+        Some(at) => config.insert_str(at, &format!("\n{block}")),
+        None => config += &format!("\nprovider_installation {{\n{block}}}\n"),
+    }
+    save(session, &config, "")
+}
+
+/// The block that starts each provider from its directory.
+pub(crate) fn dev_overrides(providers: &[(String, PathBuf)]) -> String {
+    let line = |(source, directory): &(String, PathBuf)| {
+        format!("    {} = {}\n", Value::from(source.as_str()), Value::from(directory.display().to_string()))
+    };
+    format!("  dev_overrides {{\n{}  }}\n", String::from_iter(providers.iter().map(line)))
 }
 
 /// Runs `init` in `directory` with a configuration that directs the public registries to the host cache and the provider cache.

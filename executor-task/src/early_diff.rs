@@ -18,7 +18,7 @@ use crate::files::copy_left_by_child;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::snapshot::Snapshot;
-use crate::terraform::{PROVIDERS_DIRECTORY, Terraform};
+use crate::terraform::Terraform;
 use crate::{plan, redaction_set};
 
 const PLAN_NAME: &str = "early.tfplan";
@@ -45,9 +45,7 @@ pub(crate) async fn show(
         return Ok(None);
     }
     let layout = &session.layout;
-    let left_out = vec![layout.repo.join(".git"), terraform.directory().join(PROVIDERS_DIRECTORY)];
-    let Ok(snapshot) = Snapshot::take(&layout.repo, left_out, &layout.ours).inspect_err(|error| skip(error))
-    else {
+    let Ok(snapshot) = Snapshot::of_checkout(session, terraform).inspect_err(|error| skip(error)) else {
         return Ok(None);
     };
     log.line("Planning without a refresh, for an early diff");
@@ -56,6 +54,7 @@ pub(crate) async fn show(
         let _ = std::fs::remove_file(directory.join(PLAN_NAME));
     }
     snapshot.restore()?;
+    drop(snapshot);
     let Ok((diff, actions)) = planned.inspect_err(|error| skip(error)) else { return Ok(None) };
     if let Some(diff) = diff {
         // Not behind the backlog, which a timeout must not interrupt.
@@ -70,7 +69,7 @@ pub(crate) async fn show(
 }
 
 /// A second plan would run a data source's program a second time.
-fn obstacle(session: &Session, terraform: &Terraform<'_>, modules: &[PathBuf]) -> Option<String> {
+pub(crate) fn obstacle(session: &Session, terraform: &Terraform<'_>, modules: &[PathBuf]) -> Option<String> {
     modules.iter().find_map(|directory| {
         let read = read_files(terraform.tool_name(), directory, &session.layout.repo).ok();
         let files = read.filter(|(_, unreadable)| unreadable.is_empty());

@@ -81,6 +81,7 @@ mod provider_cache;
 mod provider_mirror;
 mod redacted_outputs;
 mod redaction_set;
+mod rehearsal;
 mod remotes;
 mod restorations;
 mod secret_files;

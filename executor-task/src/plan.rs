@@ -59,16 +59,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
 async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepError> {
     let (_occupied, directory, mut effect) =
         session.step(names::CLONE, async |log, report| check_out(session, log, report).await).await?;
-    let (configuration, wish) =
-        session.step(names::CONFIGURATION, async |log, _| configure(session, &directory, log)).await?;
+    let (terraform, configuration) = Box::pin(prepare(session, &directory)).await?;
     let configuration = configuration.as_ref();
-    let terraform = set_version(session, &directory, &wish).await?;
-    let terraform = if session.extras.terragrunt.is_some() {
-        Box::pin(crate::terragrunt::prepare(session, terraform, configuration, wish)).await?
-    } else {
-        hooks::run(session, configuration, Point::PrePlan, &directory, &[]).await?;
-        terraform
-    };
     // Without an effect, no approval can carry over from a plan with mock outputs.
     effect.take_if(|_| terraform.record().is_some_and(|record| record.uses_mocks));
     let Some(initialized) = scan_and_initialize(session, gates, &terraform, configuration).await? else {
@@ -91,8 +83,25 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
     report(session, done, effects).await
 }
 
+/// The steps between the clone and the scan.
+pub(crate) async fn prepare<'a>(
+    session: &'a Session,
+    directory: &Path,
+) -> Result<(Terraform<'a>, Option<Configuration>), StepError> {
+    let (configuration, wish) =
+        session.step(names::CONFIGURATION, async |log, _| configure(session, directory, log)).await?;
+    let terraform = set_version(session, directory, &wish).await?;
+    let terraform = if session.extras.terragrunt.is_some() {
+        Box::pin(crate::terragrunt::prepare(session, terraform, configuration.as_ref(), wish)).await?
+    } else {
+        hooks::run(session, configuration.as_ref(), Point::PrePlan, directory, &[]).await?;
+        terraform
+    };
+    Ok((terraform, configuration))
+}
+
 /// Clones while it downloads the state and reads the tools' versions. The path is the working directory.
-async fn check_out(
+pub(crate) async fn check_out(
     session: &Session,
     log: &Log,
     report: &mut Report,
@@ -243,14 +252,14 @@ pub(crate) async fn report(session: &Session, done: PlanDone, effects: Effects) 
 }
 
 /// What `init` leaves for the plan.
-struct Initialized {
-    proxy: StateProxy,
+pub(crate) struct Initialized {
+    pub(crate) proxy: StateProxy,
     /// Read before any provider has run: what providers are checked against.
-    lock_file: Option<Vec<u8>>,
-    modules: Vec<PathBuf>,
+    pub(crate) lock_file: Option<Vec<u8>>,
+    pub(crate) modules: Vec<PathBuf>,
 }
 
-async fn initialize(
+pub(crate) async fn initialize(
     session: &Session,
     terraform: &Terraform<'_>,
     configuration: Option<&Configuration>,

@@ -12,6 +12,8 @@ use tempfile::TempDir;
 
 use crate::error::StepError;
 use crate::links;
+use crate::session::Session;
+use crate::terraform::{PROVIDERS_DIRECTORY, Terraform};
 
 /// A copy of a directory's content. Dropping it removes the copy.
 pub(crate) struct Snapshot {
@@ -23,8 +25,18 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
+    /// Omits the installed providers.
+    pub(crate) fn of_checkout(session: &Session, terraform: &Terraform<'_>) -> Result<Self, StepError> {
+        let layout = &session.layout;
+        Self::take(
+            &layout.repo,
+            vec![layout.repo.join(".git"), terraform.path(PROVIDERS_DIRECTORY)],
+            &layout.ours,
+        )
+    }
+
     /// Keeps the copy below `private`.
-    pub(crate) fn take(root: &Path, left_out: Vec<PathBuf>, private: &Path) -> Result<Self, StepError> {
+    fn take(root: &Path, left_out: Vec<PathBuf>, private: &Path) -> Result<Self, StepError> {
         let failed = || StepError::machine("failed to copy the checkout");
         let (copies, mut entries) = (tempfile::tempdir_in(private).map_err(failed())?, BTreeMap::new());
         for (number, (path, metadata)) in links::walk(root, &left_out)?.into_iter().enumerate() {
@@ -35,7 +47,7 @@ impl Snapshot {
         Ok(Self { root: root.to_owned(), left_out, entries, _copies: copies })
     }
 
-    pub(crate) fn restore(self) -> Result<(), StepError> {
+    pub(crate) fn restore(&self) -> Result<(), StepError> {
         let failed = || StepError::machine("failed to restore the checkout");
         // Removing comes first, so that nothing is written through a new link.
         for (path, now) in links::walk(&self.root, &self.left_out)?.iter().rev() {
@@ -104,6 +116,7 @@ mod tests {
         fs::remove_dir_all(at("src")).unwrap();
         symlink(outside.path(), at("src")).unwrap();
         snapshot.restore().unwrap();
+        drop(snapshot);
 
         let read = ["link/main.py", "function.zip", "skipped/file"]
             .map(|file| fs::read_to_string(at(file)).unwrap());

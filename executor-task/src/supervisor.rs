@@ -145,6 +145,9 @@ async fn run_phase(
             _ if let Some(check) = &session.extras.state_check => {
                 Box::pin(crate::state_check::run(&session, check)).await
             }
+            _ if let Some(upgrade) = &session.extras.rehearsal => {
+                Box::pin(crate::rehearsal::run(&session, upgrade)).await
+            }
             (WorkspaceKind::Terraform, RunPhase::Plan) => Box::pin(plan::run(&session)).await,
             (WorkspaceKind::Terraform, RunPhase::Apply) => Box::pin(apply::run(&session, &mut left)).await,
             (WorkspaceKind::Helm, RunPhase::Plan) => Box::pin(helm::plan(&session)).await,

@@ -1,6 +1,7 @@
 //! Calls terraform or tofu in the prepared working directory.
 
 mod inputs;
+mod upgrades;
 mod value_checks;
 
 use std::ffi::OsString;

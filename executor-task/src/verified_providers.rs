@@ -6,8 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::protocol::usage::{Dependency, UsageReport};
-use serde_json::Value;
 
+use crate::cli_config::dev_overrides;
 use crate::error::StepError;
 use crate::host_cache::is_read_only_for;
 use crate::session::Session;
@@ -38,16 +38,16 @@ fn overrides(session: &Session, directory: &Path) -> Option<String> {
     }
     let uid = session.isolation.uid()?;
     let lock = terraform::read_lock_file(directory).ok()?;
-    let line = |provider: Dependency| -> Option<String> {
+    let verified = |provider: Dependency| -> Option<(String, PathBuf)> {
         let Dependency { source, version, .. } = provider;
         let package = format!("{source}/{}/linux_{}", version?, architecture());
         let real = directory.join(PROVIDERS_DIRECTORY).join(&package).canonicalize().ok()?;
-        (real.ends_with(&package) && is_protected(uid, &real))
-            .then(|| format!("    {} = {}\n", Value::from(source), Value::from(real.display().to_string())))
+        (real.ends_with(&package) && is_protected(uid, &real)).then_some((source, real))
     };
-    let lines: String =
-        UsageReport::read(None, lock.as_deref())?.dependencies.into_iter().filter_map(line).collect();
-    (!lines.is_empty()).then(|| format!("provider_installation {{\n  dev_overrides {{\n{lines}  }}\n}}\n"))
+    let providers = Vec::from_iter(
+        UsageReport::read(None, lock.as_deref())?.dependencies.into_iter().filter_map(verified),
+    );
+    (!providers.is_empty()).then(|| format!("provider_installation {{\n{}}}\n", dev_overrides(&providers)))
 }
 
 fn is_protected(uid: u32, path: &Path) -> bool {

@@ -161,6 +161,7 @@ use_test_tools() {
 use_extended_test_tools() {
   export_tool PLUMBLINE_TEST_AWS_CLI aws-cli
   export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+  export_tool PLUMBLINE_TEST_AWS_PROVIDER_6 aws-provider-6
   export_tool PLUMBLINE_TEST_AZURITE azurite
   export_tool PLUMBLINE_TEST_GITHUB_OPENAPI github-openapi
   export_tool PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI github-webhooks-openapi

@@ -202,6 +202,12 @@ routes! {
     LIST_WORKSPACES: 0 = Get "/api/v1/workspaces";
     CREATE_WORKSPACE: 0 = Post "/api/v1/workspaces";
     DISCOVER_WORKSPACES: 0 = Post "/api/v1/workspaces/discover";
+    LIST_REHEARSALS: 0 = Get "/api/v1/rehearsals";
+    START_REHEARSAL: 0 = Post "/api/v1/rehearsals";
+    PREVIEW_REHEARSAL: 0 = Post "/api/v1/rehearsals/preview";
+    GET_REHEARSAL: 1 = Get "/api/v1/rehearsals/{id}";
+    LIST_REHEARSAL_WORKSPACES: 1 = Get "/api/v1/rehearsals/{id}/workspaces";
+    CANCEL_REHEARSAL: 1 = Post "/api/v1/rehearsals/{id}/cancel";
     START_STATE_CHECK: 0 = Post "/api/v1/state-checks";
     GET_STATE_CHECK: 1 = Get "/api/v1/state-checks/{id}";
     IMPORT_WORKSPACES: 0 = Post "/api/v1/workspaces/import";

@@ -29,6 +29,7 @@ pub(crate) const CHANGELOG: Lookup = Lookup::unnamed("changelog item", routes::L
 pub(crate) const EXCEPTIONS: Lookup = Lookup::unnamed("exception", routes::LIST_EXCEPTIONS);
 pub(crate) const GRANTS: Lookup = Lookup::unnamed("grant", routes::LIST_GRANTS);
 pub(crate) const IGNORE_RULES: Lookup = Lookup::unnamed("ignore rule", routes::LIST_IGNORE_RULES);
+pub(crate) const REHEARSALS: Lookup = Lookup::unnamed("rehearsal", routes::LIST_REHEARSALS);
 pub(crate) const SESSIONS: Lookup = Lookup::unnamed("session", routes::LIST_SESSIONS);
 pub(crate) const WAIVERS: Lookup = Lookup::unnamed("waiver", routes::LIST_WAIVERS);
 

@@ -59,6 +59,7 @@ pub(crate) mod teams;
 pub mod terraform;
 pub mod tfstates;
 pub mod trials;
+pub(crate) mod upgrades;
 pub mod users;
 pub mod variable_sets;
 pub mod variables;

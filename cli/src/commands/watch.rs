@@ -117,7 +117,7 @@ pub(super) async fn until<T>(
     };
     if result.is_none() {
         // Printed even with --quiet: Ctrl-C cancels nothing.
-        eprintln!("Stopped waiting. The scan continues on the server; see its status: {status_command}");
+        eprintln!("Stopped waiting. The work continues on the server; see its status: {status_command}");
     }
     Ok(result)
 }

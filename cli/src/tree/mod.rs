@@ -17,7 +17,7 @@ use crate::commands::workspaces::{
 use crate::commands::{
     self, approval_rules, auto_apply, business_units, catalog, drift, exceptions, gates, grants, init,
     instances, integrations, migrate, modules, pools, repositories, resource_details, resources, rules, runs,
-    schedules, setup, state_locks, status, teams, tfstates, users, variables, workspaces,
+    schedules, setup, state_locks, status, teams, tfstates, upgrades, users, variables, workspaces,
 };
 use crate::help;
 use crate::outcome::Outcome;
@@ -99,6 +99,8 @@ enum Command {
     Prices(prices::PriceCommand),
     #[command(subcommand)]
     Module(modules::ModuleCommand),
+    #[command(subcommand)]
+    Upgrade(upgrades::UpgradeCommand),
     #[command(subcommand)]
     Resource(resource_details::ResourceCommand),
     #[command(subcommand)]
@@ -292,6 +294,7 @@ impl Command {
             Self::Grants(command) => grants::run(app, command).await,
             Self::Team(command) => teams::run(app, command).await,
             Self::Pool(command) => Box::pin(pools::run(app, command)).await,
+            Self::Upgrade(command) => Box::pin(upgrades::run(app, command)).await,
             Self::Module(command) => modules::run(app, command).await,
             Self::Resource(command) => resource_details::run(app, command).await,
             Self::AutoApply(command) => auto_apply::run(app, command).await,

@@ -38,6 +38,9 @@ pub mod prices;
 #[cfg(feature = "store")]
 pub mod pull_requests;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod rehearsals;
+#[cfg(feature = "store")]
 mod repository_syncs;
 #[cfg(feature = "store")]
 #[doc(hidden)]

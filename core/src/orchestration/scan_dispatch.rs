@@ -1,4 +1,4 @@
-//! Starts due drift checks and inventory scans within their share of a business unit's slots.
+//! Starts due drift checks, inventory scans and rehearsal runs within their share of a business unit's slots.
 
 use std::time::Duration;
 
@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::sweeps::{Failures, RETRY_SOON};
 use crate::Deps;
-use crate::delivery::drift;
 use crate::delivery::runs::RunError;
+use crate::delivery::{drift, rehearsals};
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
@@ -58,8 +58,9 @@ async fn enqueue_for(tx: &Tx<'_>, deps: &Deps, unit: BusinessUnitId) -> Result<b
     if is_outdated {
         inventory::classification::request(tx, deps.ids, unit).await?;
     }
-    let is_due =
-        inventory::scopes::has_due(tx, unit).await? || drift::checks::has_due(tx, deps, unit).await?;
+    let is_due = inventory::scopes::has_due(tx, unit).await?
+        || drift::checks::has_due(tx, deps, unit).await?
+        || rehearsals::runs::has_due(tx, unit).await?;
     if is_due {
         background::request_dispatch(tx, deps.ids, unit).await?;
     }
@@ -79,13 +80,20 @@ pub async fn dispatch(deps: &Deps, task: &ClaimedTask) -> Result<Value, RunError
         listings += inventory::scans::start_due(&tx, deps.ids, unit, class, room).await?;
     }
     let room = background::room(&tx, unit, TaskClass::Executor, &deps.limits).await?;
-    let mut checks = drift::checks::start_due(&tx, deps, unit, room).await?;
-    for (pool, room) in background::pool_rooms(&tx, unit, &deps.limits).await? {
-        checks += drift::checks::start_due_in(&tx, deps, unit, Some(pool), room).await?;
+    let pools = background::pool_rooms(&tx, unit, &deps.limits).await?;
+    let (mut checks, mut rehearsed) = (0, 0);
+    for (pool, room) in
+        [(None, room)].into_iter().chain(pools.into_iter().map(|(pool, room)| (Some(pool), room)))
+    {
+        let started = drift::checks::start_due_in(&tx, deps, unit, pool, room).await?;
+        checks += started;
+        // Last, so that a rehearsal never makes a drift check overdue.
+        let left = usize::try_from(room).unwrap_or(0).saturating_sub(started);
+        rehearsed += rehearsals::runs::start_due(&tx, deps, unit, pool, left).await?;
     }
     tx.commit().await?;
     drop(conn);
-    if listings + checks > 0 {
+    if listings + checks + rehearsed > 0 {
         deps.waker.wake(Duration::ZERO).await;
     }
     Ok(json!({ "inventory_scans": listings, "drift_checks": checks }))

@@ -17,7 +17,7 @@ use plumbline_state_proxy::StateProxy;
 
 pub(crate) use self::backend::{check_declared, init_arguments, is_creation_denied};
 pub(crate) use self::contents::{instance_key, is_empty, root_names};
-pub(crate) use self::tfstate::{bind_plan, copy_applied, inspect, pulled_state};
+pub(crate) use self::tfstate::{bind_plan, check_plan, copy_applied, inspect, pulled_state};
 use crate::error::StepError;
 use crate::session::{Session, StopSignal, Timer};
 

@@ -71,11 +71,20 @@ pub(crate) async fn inspect(
 /// Names the inspected state as the plan's base, and fails if the plan read another.
 pub(crate) fn bind_plan(plan: &Path, done: &mut PlanDone) -> Result<(), StepError> {
     let Some(inspected) = INSPECTED.get() else { return Ok(()) };
+    check_plan(plan)?;
+    (done.base_lineage, done.base_serial) = inspected.clone().unzip();
+    Ok(())
+}
+
+/// Fails if the plan did not read the inspected state.
+pub(crate) fn check_plan(plan: &Path) -> Result<(), StepError> {
     // An encrypted plan cannot be read here. Its apply compares the state again, as every apply does.
-    if planned_facts(plan).is_some_and(|planned| planned.version() != *inspected) {
+    if INSPECTED
+        .get()
+        .is_some_and(|inspected| planned_facts(plan).is_some_and(|it| it.version() != *inspected))
+    {
         return Err(StepError::Transient("the state in the backend changed while the plan started".into()));
     }
-    (done.base_lineage, done.base_serial) = inspected.clone().unzip();
     Ok(())
 }
 

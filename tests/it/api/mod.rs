@@ -49,6 +49,7 @@ mod prices;
 mod private_networks;
 mod rate_limits;
 mod refresh_cookies;
+mod rehearsal_rows;
 mod rekeys;
 mod repeated;
 mod repositories;

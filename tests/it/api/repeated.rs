@@ -70,6 +70,7 @@ impl Desk {
         let policy = policy["id"].as_str().unwrap().to_owned();
         let (_, connected) = world.post("repositories", connection("infra")).await;
         let repository = connected["repository"]["id"].as_str().unwrap().to_owned();
+        world.add_workspace(json!({ "name": "rehearsed", "state_mode": "external" })).await;
         let drifted = world.add_workspace(json!({ "name": "drifted" })).await;
         add_drift(&world.plane, drifted.parse().unwrap()).await;
         let unit = world.plane.unit("default").await;
@@ -163,6 +164,7 @@ impl Desk {
                 ("", serde_json::from_str(&new).ok())
             }
             "/api/v1/clusters" => ("", Some(with(cloud_accounts::cluster(), "name", format!("cluster-{n}")))),
+            "/api/v1/rehearsals" => ("", Some(super::rehearsal_rows::request(n))),
             "/api/v1/state-checks" => ("", Some(self.state_check.clone())),
             "/api/v1/teams" => ("", Some(json!({ "name": format!("team-{n}") }))),
             "/api/v1/variable-sets" => ("", Some(json!({ "name": format!("set-{n}") }))),

@@ -131,6 +131,7 @@ impl Foreign {
         ids.insert("grants", GRANT.to_owned());
         ids.extend(["modules", "host-aliases"].map(|name| (name, super::module_rows::ID.to_string())));
         ids.insert("pools", super::pool_rows::ID.to_string());
+        ids.insert("rehearsals", super::rehearsal_rows::insert(&backend.plane, backend.unit).await);
         ids.insert("state-checks", super::state_check_rows::insert(&backend.plane, backend.unit).await);
         ids.extend(accounts);
         ids.extend(variables);

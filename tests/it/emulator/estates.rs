@@ -14,6 +14,7 @@ mod inputs;
 mod overlays;
 mod prices;
 mod profiles;
+mod rehearsals;
 mod remedies;
 mod repairs;
 mod stacks;

@@ -3,6 +3,7 @@
 mod additions;
 mod evidence;
 mod fleet;
+mod rehearsals;
 mod repairs;
 mod reports;
 mod verdicts;

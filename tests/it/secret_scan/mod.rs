@@ -105,6 +105,7 @@ async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with
     repositories::tasks(&stage, scratch.path()).await;
     repositories::keys(&stage, scratch.path()).await;
     let workspace = runs::applied(&stage, &forge, links).await;
+    runs::rehearsed(&stage, &workspace).await;
     runs::failed(&stage, &forge, scratch.path()).await;
     let state_check = repositories::state_check(&stage, &forge).await;
     people::keys(&stage, &workspace).await;

@@ -173,3 +173,17 @@ async fn set_for_failing(stage: &SecretScanFixture, workspace: &str, name: &str)
     let new = json!({ "key": "of_the_workspace", "value": value, "is_secret": true });
     stage.post(&format!("workspaces/{workspace}/variables"), new).await;
 }
+
+/// Both plans print every secret of the workspace.
+pub async fn rehearsed(stage: &SecretScanFixture, workspace: &str) {
+    let own = format!("workspaces/{workspace}/variables");
+    set(stage, &own, "of_the_run").await;
+    let name = stage.get(&format!("workspaces/{workspace}")).await["name"].take();
+    let upgrade = json!({ "kind": "tool", "name": "tofu", "version": "1.11.5" });
+    let started =
+        stage.post("rehearsals", json!({ "upgrade": upgrade, "selector": { "names": [name] } })).await;
+    let report =
+        stage.until(&format!("rehearsals/{}", id(&started)), |report| report["status"] != "running").await;
+    let workspaces = stage.get(&format!("rehearsals/{}/workspaces", id(&started))).await;
+    assert!(report["status"] == "finished" && report["counts"]["not_compared"] == 0, "{workspaces}");
+}

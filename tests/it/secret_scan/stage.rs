@@ -56,6 +56,8 @@ async fn start(home: &Path) -> Up {
         .env("PLUMBLINE_STS_ENDPOINT", "http://127.0.0.1:9")
         .env("PLUMBLINE_LOG", LOG)
         .env("RUST_LOG", LOG);
+    let tofu = std::env::var_os("PLUMBLINE_TEST_TOFU").expect("`make test-e2e` sets PLUMBLINE_TEST_TOFU");
+    up.env("PLUMBLINE_TOOL_DIRS", Path::new(&tofu).with_file_name(""));
     Up::first_start(up, home).await
 }
 

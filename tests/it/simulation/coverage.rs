@@ -43,6 +43,7 @@ pub enum Event {
     ApplyBeforeMerge,
     AnnouncedFailure,
     SweptStateCheck,
+    Rehearsed,
     Pool(PoolAction),
     PoolApply,
     LaunchAfterReassignment,

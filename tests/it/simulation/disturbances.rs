@@ -4,7 +4,7 @@ use super::cloud::{Flaw, Part};
 use super::code::Item::{self, Bucket, Comment, Database, Hook, Notice, Service, Widget};
 use super::operations::Action::{
     Add, ApplyOnLaptop, ApplySetup, CheckStates, ClosePull, Decide, Delete, DestroyGroup, Edit, Execute,
-    FailExecutor, KillExecutor, Launch, Lock, MergePull, OpenPull, Pass, Push, PushBranch, Report,
+    FailExecutor, KillExecutor, Launch, Lock, MergePull, OpenPull, Pass, Push, PushBranch, Rehearse, Report,
     RunSchedule, Set, SetVariable, Start, Sweep, Tamper, Wait, WriteSetup,
 };
 use super::operations::Command::{Apply, Destroy, Drift};
@@ -117,6 +117,7 @@ pub const DISTURBANCES: &[&Disturbance] = &[
     MISSED_WINDOW,
     &[(Before, &[GRANT, window(12, true)]), (Vote, &[As(Ann, CheckStates), Do(CheckStates)]),
       (Queued, &[Do(Wait { hours: 11 }), Do(Wait { hours: 24 })])],
+    &[(Vote, &[As(Ann, Rehearse), Do(Rehearse)]), (After, &[Settle, Do(Rehearse)])],
     &[(Begin, &[window(4, false)]), (After, &[Do(Delete(Kind::ApprovalRule)), Do(Sweep)])],
     &[(Before, &[NO_RULE]), (Vote, &[Do(Pass { hours: 24 })])],
     &[(Queued, &[Do(Pass { hours: 24 })])],

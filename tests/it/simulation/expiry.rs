@@ -46,7 +46,7 @@ impl World<'_> {
 }
 
 /// A sentence can state an age, which changes between two reads.
-fn without_sentences(value: Value) -> Value {
+pub fn without_sentences(value: Value) -> Value {
     match value {
         Value::String(text) if text.contains(' ') => Value::Null,
         Value::Array(items) => items.into_iter().map(without_sentences).collect(),

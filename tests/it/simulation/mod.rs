@@ -23,6 +23,7 @@
 //! 19. A warning of an undone change appears exactly when the plan touches a resource that was changed elsewhere.
 //! 20. An approved plan with changes is applied, or is reported as not applied. A merge starts a run for every such plan.
 //! 21. Every workspace has the status that the model predicts, which no experiment changes unless it is applied.
+//! 22. No workspace, state or list of runs reads differently during or after a rehearsal.
 //!
 //! Operations come from two sources. `generator` draws random sequences. `rounds` starts from a plan that a rule would
 //! approve, and adds one or two `disturbances`. Every kind of objection must be the only one in some round, because
@@ -74,6 +75,7 @@ mod policies;
 mod pools;
 mod pull_records;
 mod pulls;
+mod rehearsals;
 mod reports;
 mod repository;
 mod rounds;
@@ -128,7 +130,12 @@ async fn every_kind_of_objection_occurs_as_the_only_one() {
         []
     );
     assert_eq!(
-        coverage.missing(&[Event::AutomaticPlan, Event::AnnouncedFailure, Event::SweptStateCheck]),
+        coverage.missing(&[
+            Event::AutomaticPlan,
+            Event::AnnouncedFailure,
+            Event::SweptStateCheck,
+            Event::Rehearsed
+        ]),
         []
     );
     assert_eq!(coverage.missing(&[false, true].map(|is_excluded| Event::ComparedAuthor { is_excluded })), []);

@@ -24,7 +24,7 @@ const RUNS: &str = "
            (SELECT number FROM pull_requests p WHERE p.id = pull_request_id) AS pull
     FROM runs
     -- The plan of a pull request can be rejected after it has finished.
-    WHERE (id <> ALL ($1) OR (status = 'cancelled' AND id = ANY ($2))) AND trigger_source <> 'state_check' ORDER BY id";
+    WHERE (id <> ALL ($1) OR (status = 'cancelled' AND id = ANY ($2))) AND trigger_source NOT IN ('state_check', 'rehearsal') ORDER BY id";
 /// Votes, and rejections without a user.
 const DECISIONS: &str = "
     SELECT run_id, user_id, a.created_at < r.created_at FROM run_approvals a JOIN runs r ON r.id = run_id

@@ -119,6 +119,8 @@ pub enum Action {
     Expire,
     /// Discovers the repository, and runs a state check to its end.
     CheckStates,
+    /// Rehearses an upgrade of every workspace to its end.
+    Rehearse,
 
     SetVariable,
     SetSecret,

@@ -87,7 +87,7 @@ impl World<'_> {
         }
     }
 
-    async fn snapshot(&self) -> Value {
+    pub async fn snapshot(&self) -> Value {
         let ids = Vec::from_iter(self.workspaces.values().copied());
         let tfstates: Value =
             self.plane.db().conn().await.unwrap().query_one(TFSTATES, &[&ids]).await.unwrap().get(0);

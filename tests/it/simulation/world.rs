@@ -182,6 +182,7 @@ impl World<'_> {
             Action::Record => self.record(workspace).await,
             Action::Expire => Box::pin(self.expire(workspace)).await,
             Action::CheckStates => Box::pin(self.check_states(operation)).await,
+            Action::Rehearse => Box::pin(self.rehearse(operation)).await,
             Action::CompareRecords => self.compare_records(workspace).await,
             Action::SetVariable => self.set_size(operation).await,
             Action::SetSecret => self.set_variable(operation, "password", secret_of(workspace)).await,

@@ -111,7 +111,8 @@ fn source(run: &Run) -> &'static str {
         | Source::Dependency
         | Source::DriftScan
         | Source::DriftRepair
-        | Source::StateCheck => "api",
+        | Source::StateCheck
+        | Source::Rehearsal => "api",
     }
 }
 

@@ -135,7 +135,7 @@ pub struct Run {
     /// ID of the user who started the run. Null if Plumbline started it.
     pub triggered_by: Option<UserId>,
     /// What started the run: `user`, `promotion`, `repetition`, `schedule`, `instance`, `push`, `pull_request`,
-    /// `dependency`, `drift_scan` or `drift_repair`.
+    /// `dependency`, `drift_scan`, `drift_repair` or `rehearsal`.
     pub trigger_source: String,
     /// The open pull request whose head the run plans or applies.
     #[serde(default)]

@@ -27,10 +27,12 @@ pub(crate) enum Source {
     DriftRepair,
     /// Lists the backends of discovered stacks, in a hidden workspace.
     StateCheck,
+    /// Compares plans with and without an upgrade. It has no plan, and no list or status shows it.
+    Rehearsal,
 }
 
 impl Source {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::User,
         Self::Promotion,
         Self::Repetition,
@@ -42,6 +44,7 @@ impl Source {
         Self::DriftScan,
         Self::DriftRepair,
         Self::StateCheck,
+        Self::Rehearsal,
     ];
 
     pub(crate) const fn as_str(self) -> &'static str {
@@ -57,13 +60,14 @@ impl Source {
             Self::DriftScan => "drift_scan",
             Self::DriftRepair => "drift_repair",
             Self::StateCheck => "state_check",
+            Self::Rehearsal => "rehearsal",
         }
     }
 
     /// The urgency of a run's plan. `is_bulk`: the run is one of many, or no user requested it.
     pub(crate) fn work(self, is_bulk: bool) -> Work {
         match self {
-            Self::DriftScan => Work::Background,
+            Self::DriftScan | Self::Rehearsal => Work::Background,
             Self::Schedule | Self::Dependency => Work::Bulk,
             _ if is_bulk => Work::Bulk,
             Self::User

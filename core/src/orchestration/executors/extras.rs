@@ -5,7 +5,7 @@ use crate::Deps;
 use crate::delivery::repositories::{dependencies, tracked};
 use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::{prices, source_uploads, state_checks};
+use crate::delivery::{prices, rehearsals, source_uploads, state_checks};
 use crate::formats::notices::{Notice, STACKS_IGNORED};
 use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::batches::BatchTerms;
@@ -44,6 +44,10 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         workspace_argument: Some(workspaces::lookups::argument(tx, workspace.id).await?),
         state_check: match source {
             Source::StateCheck => Some(state_checks::service::get_request(tx, bundle.run_id).await?),
+            _ => None,
+        },
+        rehearsal: match source {
+            Source::Rehearsal => Some(rehearsals::runs::get_upgrade(tx, bundle.run_id).await?),
             _ => None,
         },
         has_aws_prices: bundle.phase == RunPhase::Plan

@@ -35,7 +35,7 @@ const VIEWS: &str = "
     SELECT r.id, r.status, r.status_reason, r.command, r.created_at, r.has_changes, t.head_resource_count
     FROM unnest((SELECT $1::uuid[])) WITH ORDINALITY AS w (id, position)
     LEFT JOIN LATERAL (SELECT head_resource_count FROM tfstates WHERE workspace_id = w.id OFFSET 0) t ON true
-    LEFT JOIN LATERAL (SELECT * FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r ON true
+    LEFT JOIN LATERAL (SELECT * FROM runs WHERE workspace_id = w.id AND trigger_source <> 'rehearsal' ORDER BY id DESC LIMIT 1) r ON true
     ORDER BY w.position";
 
 pub(super) async fn views(
@@ -113,7 +113,7 @@ const RUNS_IN: &str = "
     WITH found AS MATERIALIZED (
         SELECT id FROM runs
         WHERE business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
-          AND status = ANY ($3) AND ($2::uuid[] IS NULL OR workspace_id = ANY ($2)))
+          AND status = ANY ($3) AND ($2::uuid[] IS NULL OR workspace_id = ANY ($2)) AND trigger_source <> 'rehearsal')
     SELECT id, count(*) OVER () AS total FROM found ORDER BY id DESC LIMIT $4";
 
 pub(super) async fn runs_in(

@@ -151,6 +151,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("rekeys.reseal", rekeys::sweeps::reseal(deps)),
         retention("tfstates.retention", tfstates::service::expire_versions(deps)),
         retention("state_checks.retention", crate::delivery::state_checks::service::sweep(deps)),
+        retention("rehearsals.retention", crate::delivery::rehearsals::service::expire(deps)),
         retention("runs.retention", runs::retention::delete_rows(deps)),
         retention("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)),
         retention("runs.compression", runs::compression::sweep(deps)),

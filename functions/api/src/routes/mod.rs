@@ -52,6 +52,7 @@ mod presence;
 mod previews;
 mod promotions;
 mod pull_requests;
+mod rehearsals;
 mod rekeys;
 mod repositories;
 mod resources;
@@ -143,6 +144,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         maintenance::routes(),
         module_usage::routes(),
         modules::routes(),
+        rehearsals::routes(),
         resources::routes(),
         run_comments::routes(),
         runs::routes(),

@@ -157,7 +157,7 @@ struct ListRuns {
     /// Filter by status. Separate several statuses with commas.
     #[param(inline)]
     status: Option<RunStatuses>,
-    /// Filter by `trigger_source`.
+    /// Filter by `trigger_source`. Only `rehearsal` lists the runs of rehearsals.
     trigger: Option<String>,
     /// Filter by the user who started the run.
     triggered_by: Option<UserId>,

@@ -15,6 +15,7 @@ mod inventory;
 mod module_credentials;
 mod module_usage;
 mod prices;
+mod rehearsals;
 mod releases;
 mod restorations;
 mod scan_results;
@@ -76,6 +77,7 @@ fn table() -> Vec<Route> {
         post_at("/adopted-upstreams", tfstate::adopted_upstreams),
         post_at("/upstream-unit", tfstate::upstream_unit),
         post_at("/state-check", state_checks::report),
+        post_at("/rehearsal", rehearsals::report),
         post_at("/external-state", external::report),
         post_at("/external-state/copies/{id}/commit", external::commit_copy),
         post_at("/reports", steps::report_batch),

@@ -188,6 +188,9 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
         let (method, path) = (method.into(), path.into());
         return Request { method, path, unit: unit.clone(), user: None, token, body: None };
     }
+    if below == "rehearsal" {
+        return rehearsal(stage, unit).await;
+    }
     if below == "state-check" {
         return state_check(stage, unit).await;
     }
@@ -330,6 +333,18 @@ async fn next_token(stage: &AuditFixture, unit: &Unit) -> String {
             return text(&bundle["token"]);
         }
     }
+}
+
+async fn rehearsal(stage: &AuditFixture, unit: &Unit) -> Request {
+    let run = stage.run(unit, "plan").await;
+    let (executor, id) =
+        (stage.executor(&run).await, crate::api::rehearsal_rows::insert(stage.plane(), unit.id).await);
+    let workspace = executor.bundle.workspace_id;
+    let link = format!(
+        "UPDATE rehearsal_workspaces SET run_id = '{run}' WHERE rehearsal_id = '{id}' AND workspace_id = '{workspace}'"
+    );
+    stage.execute(&link).await;
+    of(&executor, unit, "POST", "rehearsal").with(json!({ "tried": [] }))
 }
 
 async fn state_check(stage: &AuditFixture, unit: &Unit) -> Request {

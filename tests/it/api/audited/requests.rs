@@ -88,6 +88,7 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
         "aws-logins" => Request::of(&stage.admin, unit, "PUT", path).with(crate::api::aws_logins::login()),
         "state-checks" => Request::of(&stage.admin, unit, "POST", path)
             .with(crate::api::state_check_rows::request(stage.plane(), unit.id).await),
+        "rehearsals" => rehearsals(stage, unit, path).await,
         "users" => people(stage, unit, &route.method, path).await,
         "aws-accounts" | "azure-subscriptions" | "gcp-projects" | "clusters" => {
             let kind = KINDS.iter().find(|kind| kind.path == feature).unwrap();
@@ -113,6 +114,13 @@ async fn accepted_notices(stage: &AuditFixture, unit: &Unit, method: &str, path:
     }
     let accepted = stage.made(unit, "POST", "accepted-notices", body).await;
     Request::of(&stage.admin, unit, method, &path.replace("{id}", &text(&accepted["items"][0]["id"])))
+}
+
+async fn rehearsals(stage: &AuditFixture, unit: &Unit, path: &str) -> Request {
+    stage.versions(unit).await;
+    let id = crate::api::rehearsal_rows::insert(stage.plane(), unit.id).await;
+    let request = Request::of(&stage.admin, unit, "POST", &path.replace("{id}", &id));
+    if path.contains('{') { request } else { request.with(crate::api::rehearsal_rows::request(1)) }
 }
 
 async fn pools(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {

@@ -33,6 +33,8 @@ fn no_command_is_without_its_row() {
     assert!(all.remove("state export"));
     // `tests/it/emulator/estates/prices.rs` covers them.
     all.retain(|words| !words.starts_with("prices "));
+    // `tests/it/emulator/estates/rehearsals.rs` covers them.
+    all.retain(|words| !words.starts_with("upgrade "));
     // `tests/it/cli/doctor.rs` covers it.
     assert!(all.remove("doctor"));
     // They read a checkout or a file, or combine several responses, and have their own tests.

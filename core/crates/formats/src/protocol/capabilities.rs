@@ -47,6 +47,9 @@ pub const UNMATCHED_STATE: &str = "unmatched_state";
 /// Passes the values of the workspace's Atlantis workflow.
 #[doc(hidden)]
 pub const WORKFLOW_VALUES: &str = "workflow_values";
+/// Plans a workspace with and without an upgrade, and reports the difference.
+#[doc(hidden)]
+pub const REHEARSAL: &str = "rehearsal";
 
 /// The capabilities of this version's executor.
 pub const ALL: &[&str] = &[
@@ -68,6 +71,7 @@ pub const ALL: &[&str] = &[
     PROGRAMS,
     UNMATCHED_STATE,
     WORKFLOW_VALUES,
+    REHEARSAL,
 ];
 
 /// The body of `POST trade`. Older servers ignore the list, and older executors send none.

@@ -29,6 +29,8 @@ pub struct RunExtras {
     pub external: Option<ExternalState>,
     /// Set if the run lists backends instead of planning.
     pub state_check: Option<super::state_checks::StateCheck>,
+    /// Set if the run only rehearses this upgrade.
+    pub rehearsal: Option<super::rehearsals::Upgrade>,
     /// Set if Terragrunt prepares the working directory.
     pub terragrunt: Option<TerragruntSettings>,
     /// The workspace's shell command that runs before each plan.
@@ -82,6 +84,7 @@ impl RunExtras {
     pub fn required_capabilities(&self) -> Vec<&'static str> {
         let mut required = Vec::new();
         required.extend(self.state_check.is_some().then_some(capabilities::STATE_CHECK));
+        required.extend(self.rehearsal.is_some().then_some(capabilities::REHEARSAL));
         required.extend(self.external.is_some().then_some(capabilities::EXTERNAL_STATE));
         required.extend(self.terragrunt.is_some().then_some(capabilities::TERRAGRUNT));
         required.extend((!self.aws_profiles.is_empty()).then_some(capabilities::AWS_PROFILES));

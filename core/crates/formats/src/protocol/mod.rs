@@ -34,6 +34,8 @@ mod inventory;
 #[doc(hidden)]
 pub mod module_credentials;
 mod presigned;
+#[doc(hidden)]
+pub mod rehearsals;
 mod releases;
 mod reports;
 mod secrets;

@@ -62,7 +62,8 @@ pub(crate) async fn unordered_units(
 const DECLARED: &str = "
     SELECT w.declared_upstream FROM runs r JOIN workspaces w ON w.id = r.workspace_id
     WHERE r.id = $1 AND w.wrapper IS NOT NULL AND r.command IN ('plan', 'apply') AND r.branch = w.repo_ref
-      AND r.pull_request_id IS NULL AND r.variables_sealed IS NULL AND r.is_commit_pinned IS NOT TRUE";
+      AND r.pull_request_id IS NULL AND r.variables_sealed IS NULL AND r.is_commit_pinned IS NOT TRUE
+      AND r.trigger_source <> 'rehearsal'";
 
 /// The directories that the run's unit last depended on. `None` unless the run is of the tracked branch.
 pub(crate) async fn declared_for(

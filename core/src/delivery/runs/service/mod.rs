@@ -23,7 +23,7 @@ pub use self::creation::copies;
 pub use self::creation::copies::trigger_proven;
 #[doc(hidden)]
 pub use self::creation::{StartOptions, start};
-pub(crate) use self::creation::{bases, batches, ordered, repairs, state_checks};
+pub(crate) use self::creation::{bases, batches, ordered, rehearsals, repairs, state_checks};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
 pub use self::decision::locks;

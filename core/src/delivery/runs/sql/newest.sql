@@ -10,7 +10,7 @@ WITH RECURSIVE present AS (
         ORDER BY r.command, r.trigger_source LIMIT 1) next),
 kinds AS (
     SELECT * FROM present
-    WHERE command <> '' AND ($4::text IS NULL OR command = $4) AND ($9::text IS NULL OR trigger_source = $9)),
+    WHERE command <> '' AND ($4::text IS NULL OR command = $4) AND coalesce(trigger_source = $9::text, trigger_source <> 'rehearsal')),
 -- Whether to read each workspace's own index ranges from the start.
 ranges AS (SELECT ($15::uuid[] IS NOT NULL OR cardinality($6::uuid[]) * count(*) <= 200) IS TRUE AS are_few FROM kinds),
 wanted AS NOT MATERIALIZED (

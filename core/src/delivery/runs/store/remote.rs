@@ -43,7 +43,7 @@ pub(crate) async fn find_key(query: &impl Query, id: RunId) -> Result<Option<(Ap
 // Reads only indexes. Without `OFFSET 0`, Postgres would read each run's row to avoid the sort.
 const STATUSES: &str = "
     SELECT r.*, r.id IN (SELECT id FROM runs WHERE workspace_id = $2 AND remote @> '{\"is_saved\": true}') AS is_saved
-    FROM (SELECT id, status, status_reason FROM runs WHERE workspace_id = $2 OFFSET 0) r
+    FROM (SELECT id, status, status_reason FROM runs WHERE workspace_id = $2 AND trigger_source <> 'rehearsal' OFFSET 0) r
     WHERE EXISTS (SELECT FROM workspaces WHERE id = $2 AND ($1::uuid IS NULL OR business_unit_id = $1))
     ORDER BY r.id DESC LIMIT $3";
 

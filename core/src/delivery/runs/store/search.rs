@@ -37,7 +37,7 @@ macro_rules! filters {
             AND ($5::uuid IS NULL OR r.id < $5)
             AND ($6::uuid[] IS NULL OR r.workspace_id = ANY ($6))
             AND ($8::uuid IS NULL OR r.id >= $8)
-            AND ($9::text IS NULL OR r.trigger_source = $9)
+            AND ($9::text IS NULL AND r.trigger_source <> 'rehearsal' OR r.trigger_source = $9)
             AND ($10::uuid IS NULL OR r.triggered_by = $10)
             AND ($11::uuid IS NULL OR r.pull_request_id = $11)
             AND ($12::timestamptz IS NULL OR r.created_at >= $12)
@@ -91,7 +91,7 @@ const OF_UNIT: &str = concat!(
     " FROM runs r",
     held!(),
     " WHERE r.id = ANY (ARRAY(
-        SELECT id FROM runs WHERE business_unit_id >= $1 AND (business_unit_id, id) < ($1, $2)
+        SELECT id FROM runs WHERE business_unit_id >= $1 AND (business_unit_id, id) < ($1, $2) AND trigger_source <> 'rehearsal'
         ORDER BY business_unit_id DESC, id DESC LIMIT (SELECT $3)))"
 );
 

@@ -16,7 +16,8 @@ recent AS (
     -- Without the upper bound, Postgres expects a third of all runs and scans the table.
     CROSS JOIN LATERAL (
         SELECT status, status_reason, planned_at, approved_at, approved_by, apply_begun_at, completed_at FROM runs
-        WHERE business_unit_id = u.id AND (completed_at BETWEEN u.since AND 'infinity' OR status = 'applying') OFFSET 0) r
+        WHERE business_unit_id = u.id AND (completed_at BETWEEN u.since AND 'infinity' OR status = 'applying')
+          AND trigger_source <> 'rehearsal' OFFSET 0) r
     CROSS JOIN LATERAL (VALUES (r.status, r.completed_at), ('approved', r.approved_at)) e (event, at)
     -- A run that is cancelled or superseded after its approval also has the status `failed`.
     WHERE e.at >= u.since AND (e.event <> 'failed' OR coalesce(r.status_reason, '') NOT IN ('cancelled', 'superseded'))

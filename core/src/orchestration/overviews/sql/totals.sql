@@ -4,6 +4,7 @@ WITH units AS (SELECT ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL
 SELECT w.*,
        (SELECT count(*) FROM (
             SELECT FROM runs WHERE business_unit_id = ANY (units.ids) AND ($2 IS NULL OR workspace_id = ANY ($2))
+              AND trigger_source <> 'rehearsal'
             ORDER BY business_unit_id LIMIT $3) AS counted) AS runs,
        (SELECT true FROM runs
         WHERE business_unit_id = ANY (units.ids) AND status = 'applied' AND ($2 IS NULL OR workspace_id = ANY ($2))

@@ -74,6 +74,10 @@ pub(crate) async fn check_reusable(query: &impl Query, run: &Run) -> Result<(), 
             "is a drift repair; start another from the drift report, or with `plumb drift repair`".into();
         return Err(RunError::Invalid { field: "run".into(), reason });
     }
+    if run.source() == Source::Rehearsal {
+        let reason = "belongs to a rehearsal, and has no plan; start a new run or another rehearsal".into();
+        return Err(RunError::Invalid { field: "run".into(), reason });
+    }
     // It would be another run without the values that it was given.
     if variables::removed_at(query, run.id).await?.is_some() {
         return Err(RunError::PlanExpired);

@@ -5,6 +5,7 @@ pub(crate) mod batches;
 pub(crate) mod checks;
 pub mod copies;
 pub(crate) mod ordered;
+pub(crate) mod rehearsals;
 pub(crate) mod remote;
 pub(crate) mod repairs;
 pub(crate) mod revisions;

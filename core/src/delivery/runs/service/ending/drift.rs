@@ -161,7 +161,7 @@ async fn plans_tracked_code(
 }
 
 /// The first notice that puts the run's plan in doubt.
-async fn doubt_in(query: &impl Query, run: &Run) -> Result<Option<Notice>, RunError> {
+pub(crate) async fn doubt_in(query: &impl Query, run: &Run) -> Result<Option<Notice>, RunError> {
     Ok(notices::of(query, run.id).await?.into_iter().find(Notice::doubts_plan))
 }
 
@@ -175,9 +175,9 @@ fn is_full_apply(stored: &StoredRun, workspace: &Workspace) -> bool {
         && run.plan_summary.as_ref().is_some_and(rules::is_complete)
 }
 
-/// The end of a background check makes room for the next one.
-async fn release_slot(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<(), RunError> {
-    if run.source() == Source::DriftScan {
+/// The end of a background run makes room for the next one.
+pub(crate) async fn release_slot(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<(), RunError> {
+    if matches!(run.source(), Source::DriftScan | Source::Rehearsal) {
         background::request_dispatch(tx, ids, run.business_unit_id).await?;
     }
     Ok(())
@@ -195,7 +195,11 @@ async fn has_apply_ended_since(query: &impl Query, check: &Run) -> Result<bool, 
 }
 
 /// Whether an apply is in progress or the state has changed. The check then compared an old state with new objects.
-async fn was_disturbed(query: &impl Query, run: &StoredRun, workspace: &Workspace) -> Result<bool, RunError> {
+pub(crate) async fn was_disturbed(
+    query: &impl Query,
+    run: &StoredRun,
+    workspace: &Workspace,
+) -> Result<bool, RunError> {
     let applying = match workspace.active_run_id {
         Some(active) => reading::has_begun_apply(query, active).await?,
         None => false,

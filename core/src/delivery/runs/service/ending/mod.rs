@@ -81,7 +81,10 @@ pub(crate) async fn end(
     }
     followers::ended(tx, ids, run, ending.to).await?;
     // Most saved plans expire, and nobody was asked to approve them.
-    if notifies && run.run.source() != Source::StateCheck && !remote::is_unconfirmed(&run.run) {
+    if notifies
+        && !matches!(run.run.source(), Source::StateCheck | Source::Rehearsal)
+        && !remote::is_unconfirmed(&run.run)
+    {
         let news = News::Ended { to: ending.to, reason: ending.reason, error: ending.error };
         notifications::service::announce(tx, ids, &run.run, news).await?;
     }

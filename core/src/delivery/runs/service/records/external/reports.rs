@@ -4,6 +4,7 @@ use serde_json::json;
 
 use crate::Deps;
 use crate::delivery::runs::RunError;
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::{
     leases, notices, outside_changes, reading, remedies, variables,
 };
@@ -65,6 +66,10 @@ pub async fn report(
     let is_trusted = is_trusted(&tx, &run, &workspace, &git).await?;
     let pin = external::find_pin(&tx, workspace.id).await?;
     let problem = find_problem(&tx, &run, pin.as_ref(), &found, is_trusted, &git).await?;
+    if run.run.source() == Source::Rehearsal {
+        tx.commit().await?;
+        return Ok(ExternalVerdict { problem, upload: None });
+    }
     let (mut needs_state, mut pinning) = (false, None);
     if is_trusted && !has_applied {
         external::set_unaccepted(&tx, workspace.id, problem.as_ref().map(|_| id)).await?;

@@ -1,0 +1,140 @@
+//! Creates a plan, and keeps only its JSON in memory.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::Stack;
+use crate::error::StepError;
+use crate::files::copy_left_by_child;
+use crate::logs::Log;
+use crate::plan::{self, PLAN_NAME};
+use crate::{external, redaction_set, upstreams, workspace_name};
+
+pub(super) const NO_OP: &str = "no-op";
+pub(super) const FAIL: &str = "fail";
+
+/// The output of `show -json`, with its secrets.
+pub(super) struct Plan(pub(super) Value);
+
+impl Plan {
+    /// Fails unless the plan is complete.
+    pub(super) async fn create(stack: &Stack<'_>, log: &Log) -> Result<Self, StepError> {
+        let layout = &stack.session.layout;
+        let created = Box::pin(Self::read(stack, log)).await;
+        // The current version would apply an upgraded plan file.
+        for directory in [&layout.made, &layout.given, &layout.ours] {
+            let _ = std::fs::remove_file(directory.join(PLAN_NAME));
+        }
+        let plan = created?;
+        if !plan.is_complete() {
+            return Err(StepError::Permanent("the plan is incomplete".into()));
+        }
+        Ok(plan)
+    }
+
+    async fn read(
+        Stack { session, terraform, initialized }: &Stack<'_>,
+        log: &Log,
+    ) -> Result<Self, StepError> {
+        let layout = &session.layout;
+        let [made, given, json] =
+            [&layout.made, &layout.given, &layout.ours].map(|path| path.join(PLAN_NAME));
+        let output = (made.as_path(), &["-lock=false"][..]);
+        let ended =
+            plan::run_tool(session, terraform, &initialized.proxy, log, output, &session.stop).await?;
+        plan::require_planned(&ended)?;
+        let failed = || StepError::machine("failed to read the plan");
+        copy_left_by_child(&made, &given).and_then(|_| session.isolation.share(&given)).map_err(failed())?;
+        workspace_name::check_plan(session, terraform, &given)?;
+        external::check_plan(&given)?;
+        let overlay = terraform.overlay()?;
+        terraform.derive(log, &["show", "-json", &given.to_string_lossy()], &json).await?;
+        drop(overlay);
+        let json = std::fs::read(json).map_err(failed())?;
+        // The cause could quote the plan.
+        let plan =
+            serde_json::from_slice(&json).map_err(|_| StepError::Permanent("the plan is not JSON".into()))?;
+        redaction_set::add_planned(session, &plan);
+        Box::pin(upstreams::check(session, &json, log)).await?;
+        Ok(Self(plan))
+    }
+
+    /// OpenTofu and older versions of Terraform do not report `complete`.
+    pub(super) fn is_complete(&self) -> bool {
+        let plan = &self.0;
+        plan["format_version"].as_str().is_some_and(|version| version.starts_with("1."))
+            && plan["complete"] != false
+            && plan["errored"] != true
+            && items(&plan["deferred_changes"]).is_empty()
+    }
+
+    /// Why a comparison would prove nothing.
+    pub(super) fn obstacle(&self) -> Option<&'static str> {
+        self.refreshed().is_empty().then_some("the state has no resources")
+    }
+
+    /// The managed resources after the refresh, by address.
+    pub(super) fn refreshed(&self) -> BTreeMap<String, &Value> {
+        let (mut found, mut modules) =
+            (BTreeMap::new(), vec![&self.0["prior_state"]["values"]["root_module"]]);
+        while let Some(module) = modules.pop() {
+            modules.extend(items(&module["child_modules"]));
+            let managed = items(&module["resources"]).iter().filter(|resource| resource["mode"] == "managed");
+            found.extend(managed.map(|resource| (address(resource, "deposed_key"), resource)));
+        }
+        found
+    }
+
+    /// Everything that the plan reports, by address.
+    pub(super) fn changes(&self) -> BTreeMap<String, Change<'_>> {
+        let mut all = BTreeMap::new();
+        for one in items(&self.0["resource_changes"]) {
+            let (kind, values) = (one["type"].as_str().unwrap_or_default(), &one["change"]);
+            let more =
+                [values.get("importing").map(|_| "import"), one.get("previous_address").map(|_| "move")];
+            all.insert(address(one, "deposed"), Change::new(kind, values, more.into_iter().flatten()));
+        }
+        for (name, values) in self.0["output_changes"].as_object().into_iter().flatten() {
+            all.insert(format!("output.{name}"), Change::new("output", values, None));
+        }
+        for one in items(&self.0["action_invocations"]) {
+            all.insert(address(one, ""), Change::new("action", &Value::Null, Some("invoke")));
+        }
+        for one in
+            items(&self.0["checks"]).iter().filter(|one| one["status"] == "fail" || one["status"] == "error")
+        {
+            let address = one["address"]["to_display"].as_str().unwrap_or_default();
+            all.insert(address.to_owned(), Change::new("check", &Value::Null, Some(FAIL)));
+        }
+        all
+    }
+}
+
+/// What a plan does with one resource, output, action or check.
+pub(super) struct Change<'a> {
+    /// The resource type, or one of the other three words.
+    pub(super) kind: &'a str,
+    /// Such as `delete and create`.
+    pub(super) action: String,
+    pub(super) values: &'a Value,
+}
+
+impl<'a> Change<'a> {
+    fn new(kind: &'a str, values: &'a Value, more: impl IntoIterator<Item = &'a str>) -> Self {
+        let words = items(&values["actions"]).iter().filter_map(Value::as_str).filter(|word| *word != NO_OP);
+        let words = Vec::from_iter(words.chain(more));
+        Self { kind, action: if words.is_empty() { NO_OP.into() } else { words.join(" and ") }, values }
+    }
+}
+
+pub(super) fn items(list: &Value) -> &[Value] {
+    list.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn address(resource: &Value, deposed: &str) -> String {
+    let address = resource["address"].as_str().unwrap_or_default();
+    resource[deposed]
+        .as_str()
+        .map_or_else(|| address.to_owned(), |key| format!("{address} (deposed object {key})"))
+}
