@@ -98,6 +98,7 @@ case $1 in
   e2e | screenshot | bench)
     use_emulator
     use_chromium
+    use_tool tofu
     export_tool PLUMBLINE_TEST_OIDC_PROVIDER oidc-provider
     ;;
 esac

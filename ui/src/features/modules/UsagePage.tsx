@@ -13,6 +13,7 @@ import { LongTable } from "@/components/Table";
 import { None } from "@/components/Time";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { capitalize, count, number } from "@/text/format";
+import { Rehearsals } from "./Rehearsals";
 
 type Usage = Schema<"ModuleUsage">;
 
@@ -44,6 +45,7 @@ export default function UsagePage(): ReactNode {
         {Boolean(source ?? version ?? kind) && <ClearFilters />}
       </div>
       <Await query={query}>{(usage) => <Results usage={usage} />}</Await>
+      {unit.can("administer_workspaces") && <Rehearsals />}
     </Page>
   );
 }

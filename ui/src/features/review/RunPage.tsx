@@ -23,6 +23,7 @@ const TRIGGERS: Partial<Record<string, string>> = {
   dependency: "Started after an upstream apply",
   drift_scan: "Started in a drift scan",
   drift_repair: "Started to repair drift",
+  rehearsal: "Started in a rehearsal",
 };
 
 /** The page's header: which run this is, of which code, and who started it. */

@@ -126,6 +126,9 @@ function outcomeOf(run: Run, steps: Schema<"Step">[], apply?: Apply | null): Sen
     const found = steps.find((step) => step.status === status);
     return found && stepLabel(found.name);
   };
+  if (run.status === "planned" && run.trigger_source === "rehearsal") {
+    return { tone: "neutral", text: "This run keeps no plan. Its result is in the rehearsal’s report." };
+  }
   if (run.status === "failed" || run.status === "cancelled") {
     const gates = run.gates.filter((gate) => isBlocking(gate, run)).map(({ gate }) => GATES[gate]);
     const text =

@@ -40,6 +40,7 @@ export const TRIGGERS: Record<string, string> = {
   schedule: "Schedule",
   drift_scan: "Drift scan",
   drift_repair: "Drift repair",
+  rehearsal: "Rehearsal",
   dependency: "Upstream workspace",
   instance: "Service instance",
   promotion: "Promotion",
