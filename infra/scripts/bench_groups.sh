@@ -84,6 +84,7 @@ measure() {
       export_tool PLUMBLINE_TEST_MOTO moto
       export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
       ;;
+    rehearsal) export_tool PLUMBLINE_TEST_RANDOM_PROVIDER random-provider ;;
     prices) export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider ;;
     terragrunt) export_tool PLUMBLINE_TEST_TERRAGRUNT terragrunt-1.0 ;;
     providers)

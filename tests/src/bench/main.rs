@@ -33,6 +33,7 @@ mod processes;
 mod providers;
 mod queue;
 mod reference;
+mod rehearsals;
 mod release;
 mod remote_plans;
 mod runs;
@@ -89,6 +90,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "services" => services::run(report).await,
         "catalog" => catalog::run(report).await,
         "prices" => prices::run(report).await,
+        "rehearsal" => rehearsals::run(report).await,
         "export" => exports::run(report).await,
         "cluster-scan" => cluster_scans::run(report).await,
         "emulator" => emulator::run(report).await,
