@@ -104,7 +104,7 @@ lint_rust() {
   check "pure half of core compiles alone" cargo check -q --locked -p plumbline-core --no-default-features
   check "one TLS stack" no_second_tls_stack
   check "licences and sources" deny
-  is_late 25 || check "test provider" infra/scripts/provider.sh
+  check "test provider" infra/scripts/provider.sh
 }
 
 install_test_tools() { use_demo_tools && use_test_tools; }
@@ -117,7 +117,7 @@ lint_deployments() {
 }
 
 lint() { together lint_rust lint_deployments; }
-prepare_tests() { is_late 25 || check "test tools" install_test_tools; }
+prepare_tests() { is_late 18 || check "test tools" install_test_tools; }
 
 # `is_late MINUTES` succeeds if a run without variables has taken that long, so that it must leave something out (ADR 35).
 is_late() { [[ -z ${PARTS:-}${E2E:-}${EXTENDED:-} ]] && ((SECONDS - began > $1 * 60)); }
