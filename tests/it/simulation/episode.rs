@@ -66,7 +66,9 @@ impl<'p> Episode<'p> {
                 self.perform(Operation::by_admin(operation.workspace, Action::Expire)).await?;
             }
         }
-        self.close().await
+        self.close().await?;
+        let workspace = Workspace::all().next().unwrap();
+        self.perform(Operation::by_admin(workspace, Action::Rehearse)).await.map(drop)
     }
 
     /// How many operations were performed, without the refreshes and pool actions.
@@ -74,7 +76,7 @@ impl<'p> Episode<'p> {
         self.performed
             .iter()
             .map(|(operation, _)| match operation.action {
-                Action::RefreshEvidence | Action::Expire | Action::Pool(_) => 0,
+                Action::RefreshEvidence | Action::Expire | Action::Rehearse | Action::Pool(_) => 0,
                 Action::Stack(..) => STACK_OPERATIONS,
                 _ => 1,
             })

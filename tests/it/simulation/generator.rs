@@ -63,7 +63,6 @@ const ADMINISTRATION: &[Draw] = &[
     |_| Action::ToggleTag,
     |_| Action::Lock,
     |_| Action::CheckStates,
-    |_| Action::Rehearse,
     |g| Action::Set(g.pick(&[Switch::Freeze, Switch::ScanWarnings]), g.one_in(2)),
     |g| Action::Wait { hours: g.pick(&[4, 9, 25, 8 * 24, 40 * 24]) },
 ];
@@ -198,7 +197,6 @@ impl Generator {
                 | Unblock
                 | AcceptNotice
                 | Action::CheckStates
-                | Action::Rehearse
                 | Decide(Verb::BreakGlass)
         );
         if action.is_global() || (is_for_admins && !self.one_in(10)) {

@@ -17,6 +17,18 @@ impl World<'_> {
         if self.queue.has_short_task || self.queue.has_executor_task {
             return Outcome::Skipped;
         }
+        // The dispatch that starts its runs would also start the drift checks that are due.
+        let set = async |world: &Self, hours: i32| {
+            let sql = format!("UPDATE installation SET default_drift_interval_hours = {hours}");
+            world.plane.db().conn().await.unwrap().batch(&sql).await.unwrap();
+        };
+        set(self, 0).await;
+        let outcome = Box::pin(self.rehearse_alone(operation)).await;
+        set(self, 24).await;
+        outcome
+    }
+
+    async fn rehearse_alone(&mut self, operation: Operation) -> Outcome {
         let before = self.views().await;
         let new = json!({ "upgrade": { "kind": "tool", "name": "tofu", "version": "1.11.5" } });
         let id = match self.call(operation.post(Right::Administer, "rehearsals"), new).await {

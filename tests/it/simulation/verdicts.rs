@@ -16,7 +16,7 @@ const CURRENT: &str = "
     SELECT count(*), count(*) FILTER (WHERE last_run @> to_jsonb(r) IS NOT FALSE)
     FROM current_evidence e
     LEFT JOIN LATERAL (SELECT id AS run_id, status, status_reason, has_changes FROM runs
-                       WHERE workspace_id = e.workspace_id ORDER BY id DESC LIMIT 1) r ON true";
+                       WHERE workspace_id = e.workspace_id AND trigger_source <> 'rehearsal' ORDER BY id DESC LIMIT 1) r ON true";
 
 impl World<'_> {
     pub async fn refresh_evidence(&self) -> Outcome {
