@@ -12,9 +12,9 @@ use super::scanner::{Hit, Scanner};
 const PAUSE: Duration = Duration::from_millis(15);
 const DEADLINE: Duration = Duration::from_secs(30);
 const LOOKS: usize = 4;
-/// Terraform, its providers and what they start have the credentials of a run by design, so their environments are not
+/// Both tools, their providers and what they start have the credentials of a run by design, so their environments are not
 /// searched. Their arguments are.
-const HAS_CREDENTIALS: &str = "terraform";
+const HAS_CREDENTIALS: [&str; 2] = ["terraform", "tofu"];
 /// The kind of such an environment.
 const GIVEN: &str = "given environment";
 
@@ -142,7 +142,8 @@ fn look(old: &BTreeSet<(u32, String)>, seen: &Mutex<Seen>) {
         let mut seen = seen.lock().unwrap();
         *seen.looks.entry(*id).or_default() += 1;
         seen.texts.insert(("arguments", stat.name.clone(), arguments));
-        let kind = if is_below(&all, *id, HAS_CREDENTIALS) { GIVEN } else { "environment" };
+        let is_given = HAS_CREDENTIALS.iter().any(|tool| is_below(&all, *id, tool));
+        let kind = if is_given { GIVEN } else { "environment" };
         seen.texts.insert((kind, stat.name.clone(), environment));
     }
 }
