@@ -55,6 +55,15 @@ pub(crate) fn read_lock_file(directory: &Path) -> Result<Option<Vec<u8>>, StepEr
         .map_err(|error| StepError::Permanent(format!("{LOCK_FILE} cannot be read: {error}")))
 }
 
+/// Writes a file of the checkout for the tool's user, and never through a link.
+pub(crate) fn replace_file(session: &Session, path: &Path, content: &[u8]) -> Result<(), StepError> {
+    let _ = std::fs::remove_file(path);
+    std::fs::File::create_new(path)
+        .and_then(|mut file| std::io::Write::write_all(&mut file, content))
+        .and_then(|()| session.isolation.give(path))
+        .map_err(StepError::machine("failed to prepare the checkout"))
+}
+
 /// The proxy of the state, with the password that reads what other workspaces share.
 pub(crate) async fn start_proxy(session: &Session, backing: Backing) -> Result<StateProxy, StepError> {
     StateProxy::start(backing, &session.bundle.run_password)
@@ -304,7 +313,11 @@ impl<'a> Terraform<'a> {
 
     /// `init` in a restored working directory: the modules are there, and providers must match the lock file.
     pub(crate) async fn init_restored(&self, log: &Log, proxy: &StateProxy) -> Result<(), StepError> {
-        self.run_init(log, &["-get=false", "-lockfile=readonly"], proxy).await
+        // With `-lockfile=readonly`, OpenTofu refuses every provider of `registry.terraform.io/hashicorp`. `init` checks the
+        // locked versions and checksums without it too, and the apply runs only what the restored file lists.
+        let approved = read_lock_file(&self.directory)?;
+        self.run_init(log, &["-get=false"], proxy).await?;
+        approved.map_or(Ok(()), |content| replace_file(self.session, &self.path(LOCK_FILE), &content))
     }
 
     async fn run_init(&self, log: &Log, options: &[&str], proxy: &StateProxy) -> Result<(), StepError> {

@@ -28,7 +28,7 @@ key='"MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="'
 echo "{\"keys\":{\"encryption_key\":$key$also},\"meta\":{\"external_data\":{\"id\":\"1\"}}}"
 "#;
 
-fn with_tofu(files: &[(&str, &str)]) -> Option<ExecutorFixture> {
+pub(super) fn with_tofu(files: &[(&str, &str)]) -> Option<ExecutorFixture> {
     let Some(tofu) = std::env::var_os("PLUMBLINE_TEST_TOFU").map(PathBuf::from) else {
         eprintln!("SKIP: PLUMBLINE_TEST_TOFU is not set; `make test-e2e` sets it");
         return None;

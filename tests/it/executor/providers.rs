@@ -5,9 +5,11 @@ use std::os::unix::fs::PermissionsExt as _;
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::RunCommand;
 use plumbline_test_support::executor::fake_tool;
-use plumbline_test_support::executor::providers::Published;
+use plumbline_test_support::executor::providers::{Published, local_provider_mirror};
 use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
 use plumbline_tests::registry::ARCHITECTURE;
+
+use super::encryption::with_tofu;
 
 /// Gives the next executors an empty host cache. `None` where runs cannot have their own users.
 pub(crate) fn add_host_cache(world: &mut ExecutorFixture) -> Option<tempfile::TempDir> {
@@ -169,4 +171,33 @@ async fn a_provider_in_the_operators_mirror_is_not_downloaded() {
 
     assert!(fake.told().plan_done.is_some(), "{}", fake.all_logs());
     assert_eq!(published.registry.provider_bytes(), 0);
+}
+
+#[tokio::test]
+async fn an_apply_refuses_a_provider_that_changed_since_the_plan() {
+    let Some(published) = Published::start().await else { return };
+    let world = published.world();
+    let planned = world.run().await;
+    std::fs::remove_file(published.registry.file("archive.sums.sig")).unwrap();
+    published.registry.publish("archive", "/bin/true".as_ref(), 0).unwrap();
+
+    let error = world.apply(&planned).await.fake.told().failed.clone().expect("a report").error;
+
+    assert!(error.contains("a provider changed since the plan"), "{error}");
+}
+
+#[tokio::test]
+async fn opentofu_applies_with_a_provider_of_terraforms_registry() {
+    let code = "terraform {\nrequired_providers {\nlocal = { source = \"registry.terraform.io/hashicorp/local\" }\n}\n}\n\
+                resource \"local_file\" \"it\" {\nfilename = \"it\"\ncontent = \"\"\n}\n";
+    let (Some(mirror), Some(mut world)) = (local_provider_mirror(), with_tofu(&[("main.tf", code)])) else {
+        return;
+    };
+    world.environment.push(("PLUMBLINE_PROVIDER_MIRROR".into(), mirror.path().display().to_string()));
+    let fake = world.approve(&world.run().await);
+    fake.bundle.lock().unwrap().tool.name = "tofu".into();
+
+    let applied = world.start_against(fake).finish().await.fake;
+
+    assert!(applied.told().apply_done, "{}", applied.all_logs());
 }

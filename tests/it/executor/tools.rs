@@ -396,15 +396,3 @@ async fn a_binary_of_the_wrong_version_is_not_cached() {
     assert!(error.contains("the downloaded binary is not version 1.96.0"), "{error}");
     assert!(!cache.join("terraform/1.96.0").exists());
 }
-
-#[tokio::test]
-async fn a_checksum_mismatch_in_an_apply_says_that_the_provider_changed() {
-    let (world, tools) = world_with_tools(&[("main.tf", "")], &[]);
-    let mismatch =
-        r#"case "$*" in *-lockfile=readonly*) echo "matches none of the checksums"; exit 1 ;; esac"#;
-    let script = fake_tool::script_that_says(mismatch, "1.99.0", PLAN);
-    fake_tool::install(tools.path(), "1.99.0", "terraform", &script);
-    let planned = world.run().await;
-    let error = world.apply(&planned).await.fake.told().failed.clone().expect("a report").error;
-    assert!(error.contains("a provider changed since the plan"), "{error}");
-}
