@@ -58,7 +58,7 @@ const RESERVED: [(&[&str], &str); 11] = [
     ),
     (
         &["AWS_EC2_METADATA_*", "AWS_CONTAINER_*"],
-        "it gives providers the executor's own credentials; link an AWS account to the workspace",
+        "it controls access to the executor's own credentials; link an AWS account to the workspace",
     ),
     (&["TF_CLOUD_*"], "it configures HCP Terraform as the backend, and Plumbline stores the state"),
 ];
