@@ -1,5 +1,6 @@
 //! Fleet-wide drift checks. A check never holds its workspace, so no other run waits for it.
 
+pub use super::released::start_due;
 use super::reports::{self, Stale};
 use super::store;
 use crate::Deps;
@@ -18,13 +19,8 @@ pub async fn has_due(query: &impl Query, _deps: &Deps, unit: BusinessUnitId) -> 
     store::fleet::has_due(query, unit).await
 }
 
-/// Starts at most `room` due checks as background runs. Returns how many. The caller holds
+/// Starts at most `room` due checks of one agent pool, or of the workspaces without a pool. Returns how many. The caller holds
 /// [`crate::platform::tasks::background::lock`].
-pub async fn start_due(tx: &Tx<'_>, deps: &Deps, unit: BusinessUnitId, room: i64) -> Result<usize, RunError> {
-    start_due_in(tx, deps, unit, None, room).await
-}
-
-/// [`start_due`] for the workspaces of one agent pool, or for those without a pool.
 pub(crate) async fn start_due_in(
     tx: &Tx<'_>,
     deps: &Deps,
