@@ -14,14 +14,12 @@ use plumbline_state_proxy::StateProxy;
 use reqwest::Method;
 
 use crate::error::StepError;
-use crate::files::copy_left_by_child;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::snapshot::Snapshot;
 use crate::terraform::Terraform;
-use crate::{plan, redaction_set};
+use crate::{plan, redaction_set, unsaved_plans};
 
-const PLAN_NAME: &str = "early.tfplan";
 const LOG_BYTES_MAX: u64 = 64 << 10;
 /// The early plan may take one of this many parts of the attempt's time.
 const TIME_PARTS: u64 = 10;
@@ -44,15 +42,11 @@ pub(crate) async fn show(
         skip(&reason);
         return Ok(None);
     }
-    let layout = &session.layout;
     let Ok(snapshot) = Snapshot::of_checkout(session, terraform).inspect_err(|error| skip(error)) else {
         return Ok(None);
     };
     log.line("Planning without a refresh, for an early diff");
     let planned = Box::pin(plan_early(session, terraform, proxy)).await;
-    for directory in [&layout.made, &layout.given, &layout.ours] {
-        let _ = std::fs::remove_file(directory.join(PLAN_NAME));
-    }
     snapshot.restore()?;
     drop(snapshot);
     let Ok((diff, actions)) = planned.inspect_err(|error| skip(error)) else { return Ok(None) };
@@ -85,21 +79,10 @@ async fn plan_early(
     terraform: &Terraform<'_>,
     proxy: &StateProxy,
 ) -> Result<(Option<EarlyDiff>, EarlyActions), StepError> {
-    let layout = &session.layout;
-    let [made, given, json] = [&layout.made, &layout.given, &layout.ours].map(|path| path.join(PLAN_NAME));
-    let log = Log::kept(&layout.ours.join("early.log"), LOG_BYTES_MAX, Arc::clone(&session.secrets))?;
+    let log = Log::kept(&session.layout.ours.join("early.log"), LOG_BYTES_MAX, Arc::clone(&session.secrets))?;
     let limit = Duration::from_secs(session.bundle.lease.wall_clock_seconds / TIME_PARTS);
     let (stop, _timer) = session.stop.within(limit);
-    // Without a lock, an interruption cannot leave one behind.
-    let more = ["-refresh=false", "-lock=false"];
-    let ended = plan::run_tool(session, terraform, proxy, &log, (&made, &more), &stop).await?;
-    plan::require_planned(&ended)?;
-    let failed = || StepError::machine("failed to read the plan");
-    copy_left_by_child(&made, &given).and_then(|_| session.isolation.share(&given)).map_err(failed())?;
-    let overlay = terraform.overlay()?;
-    terraform.derive(&log, &["show", "-json", &given.to_string_lossy()], &json).await?;
-    drop(overlay);
-    let json = std::fs::read(json).map_err(failed())?;
+    let json = unsaved_plans::create(session, terraform, proxy, &log, &["-refresh=false"], &stop).await?;
     let add_sensitive = |plan: &_| drop(redaction_set::add_planned(session, plan));
     let (read, _) = plan::examine(session, &json, Sources::default(), add_sensitive)?;
     EarlyDiff::read(&read.book).map_err(|_| StepError::Permanent("failed to read the plan's changes".into()))

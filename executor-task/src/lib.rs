@@ -98,6 +98,7 @@ mod tfe_hosts;
 mod token_files;
 mod tools;
 mod touched;
+mod unsaved_plans;
 mod uploaded_code;
 mod uploads;
 mod upstreams;

@@ -21,11 +21,8 @@ pub(crate) async fn report(
     log: &Log,
 ) -> Result<(), StepError> {
     let unit_source = terraform.record().and_then(|record| record.remote_source.as_deref());
-    let report = read_left_by_child(&terraform.directory().join(MANIFEST), MANIFEST_BYTES_MAX)
-        .ok()
-        .and_then(|manifest| UsageReport::read(manifest.as_deref(), lock_file))
+    let report = read(terraform, lock_file)
         .map(|report| report.with_unit_source(unit_source))
-        .ok_or_else(|| "modules.json or the dependency lock file cannot be read".to_owned())
         .and_then(|report| report.cleaned(|text| session.secrets.redact_text(text)));
     let report = match report {
         Ok(report) => report,
@@ -35,4 +32,11 @@ pub(crate) async fn report(
         }
     };
     session.callback.backlog.report(BatchedReport::Usage(report)).await
+}
+
+pub(crate) fn read(terraform: &Terraform<'_>, lock_file: Option<&[u8]>) -> Result<UsageReport, String> {
+    read_left_by_child(&terraform.path(MANIFEST), MANIFEST_BYTES_MAX)
+        .ok()
+        .and_then(|manifest| UsageReport::read(manifest.as_deref(), lock_file))
+        .ok_or_else(|| "modules.json or the dependency lock file cannot be read".to_owned())
 }

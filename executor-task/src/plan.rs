@@ -629,6 +629,6 @@ pub(crate) fn examine(
     examine_plan(json, Known { variables: &variables, scrub: &scrub }, sources, inspect).map_err(unreadable)
 }
 
-fn unreadable(error: PlanUnreadable) -> StepError {
+pub(crate) fn unreadable(error: PlanUnreadable) -> StepError {
     StepError::Permanent(format!("terraform show -json: {error}"))
 }

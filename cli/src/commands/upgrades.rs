@@ -251,9 +251,12 @@ fn print_workspaces(screen: &Screen, mut workspaces: Vec<Workspace>) -> anyhow::
     workspaces.sort_by(|one, other| one.name.cmp(&other.name));
     let mut table = Table::new(&["WORKSPACE", "RUN", "RESULT", "FINDING", "WHERE"]);
     for Workspace { name, run_id, findings } in workspaces {
+        let run = run_id.map(short_id).unwrap_or_default();
+        if findings.is_empty() {
+            table.row([name.clone(), run.clone(), "no result yet".into(), String::new(), String::new()]);
+        }
         for Finding { kind, summary, places, count } in findings {
-            let run = run_id.map(short_id).unwrap_or_default();
-            table.row([name.clone(), run, kind.replace('_', " "), summary, first_of(&places, count)]);
+            table.row([name.clone(), run.clone(), kind.replace('_', " "), summary, first_of(&places, count)]);
         }
     }
     table.print(screen, "No results yet.", None)

@@ -68,6 +68,9 @@ impl Comparison {
                 Place::Attributes,
                 &mut difference.planned,
             );
+            if pair[0]["importing"]["id"] != pair[1]["importing"]["id"] {
+                difference.planned.insert(Path { shown: "import ID".into(), ..Path::default() });
+            }
             difference.unstable = difference.planned.extract_if(.., |path| path.was_unknown).collect();
             let forcing = items(&pair[1]["replace_paths"]).iter().filter_map(|path| path[0].as_str());
             difference.forcing = forcing.map(str::to_owned).collect();
@@ -99,7 +102,15 @@ impl Comparison {
     /// Lists as unstable what also differs between two plans of the same version.
     pub(super) fn subtract(&mut self, noise: &Self) {
         for (address, difference) in &mut self.differences {
-            let Some(noise) = noise.differences.get(address) else { continue };
+            // An instance whose key is a timestamp has another address in each plan.
+            let sibling = || {
+                let resource = &address[..=address.rfind("[\"").filter(|_| address.ends_with(']'))?];
+                let following = noise.differences.range(resource.to_owned()..);
+                let mut instances =
+                    following.take_while(|(other, _)| other.starts_with(resource)).map(|(_, one)| one);
+                instances.find(|one| one.actions.is_some() && one.actions == difference.actions)
+            };
+            let Some(noise) = noise.differences.get(address).or_else(sibling) else { continue };
             difference.unstable.extend(&difference.planned & &noise.planned);
             difference.planned = &difference.planned - &noise.planned;
             difference.refreshed = &difference.refreshed - &noise.refreshed;
@@ -217,7 +228,7 @@ struct Walk {
 }
 
 impl Walk {
-    /// Adds the paths that only one side changes, or for which the sides plan different values. Null equals absent.
+    /// Adds the paths that only one side changes, that get different values, or that stop being sensitive. Null equals absent.
     fn compare(self, sides: [Side<'_>; 2], path: &Path, place: Place, found: &mut BTreeSet<Path>) {
         let [first, second] = sides;
         if *first.unknown == true {
@@ -231,8 +242,10 @@ impl Walk {
         let is_scalar = |value: &&Value| !(value.is_null() || value.is_array() || value.is_object());
         if *second.unknown == true || values[..4].iter().any(is_scalar) {
             let is_unknown = *second.unknown == true;
+            let is_revealed =
+                *first.sensitive[1] == true && *second.sensitive[1] != true && !second.after.is_null();
             if first.changes() != second.changes()
-                || (first.changes() && (is_unknown || first.after != second.after))
+                || (first.changes() && (is_unknown || is_revealed || first.after != second.after))
             {
                 found.insert(path.clone());
             }

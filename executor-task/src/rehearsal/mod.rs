@@ -17,7 +17,9 @@ use plumbline_formats::notices::{Notice, TERRAFORM_WARNING, TOOL_KILLED};
 use plumbline_formats::protocol::rehearsals::RehearsalKind::{
     self, Fails, NewWarning, NotCompared, Unaffected,
 };
-use plumbline_formats::protocol::rehearsals::{Findings, RehearsalReport, Upgrade, UpgradeKind};
+use plumbline_formats::protocol::rehearsals::{
+    Findings, Installation, RehearsalReport, Upgrade, UpgradeKind,
+};
 use plumbline_formats::runs::step_names as names;
 use reqwest::Method;
 use semver::Version;
@@ -39,8 +41,9 @@ const LOG_BYTES_MAX: u64 = 64 << 10;
 const OVERRIDE_WARNING: &str = "Provider development overrides";
 /// The tool's error if it has ignored the override.
 const MISSING_PROVIDER: &str = "Required plugins are not installed";
-/// Errors whose detail first quotes a name, and not a value.
-const NAMING_ERRORS: [&str; 5] = [
+/// Diagnostics whose detail first quotes a name, and not a value.
+const NAMING_SUMMARIES: [&str; 6] = [
+    "Deprecated attribute",
     "Unsupported argument",
     "Unsupported attribute",
     "Unsupported block type",
@@ -53,6 +56,8 @@ struct Stack<'a> {
     session: &'a Session,
     terraform: Terraform<'a>,
     initialized: Initialized,
+    /// The lock file before `init`.
+    committed_lock_file: Option<Vec<u8>>,
 }
 
 /// The installed version, which one plan uses.
@@ -65,10 +70,11 @@ pub(crate) async fn run(session: &Session, upgrade: &Upgrade) -> Result<(), Step
     let (_occupied, directory, _) =
         session.step(names::CLONE, async |log, report| plan::check_out(session, log, report).await).await?;
     let (terraform, configuration) = Box::pin(plan::prepare(session, &directory)).await?;
+    let committed_lock_file = terraform::read_lock_file(terraform.directory())?;
     let initialize =
         async |log: &Log, _: &mut _| plan::initialize(session, &terraform, configuration.as_ref(), log).await;
     let initialized = Box::pin(session.step(names::INIT, initialize)).await?;
-    let mut stack = Stack { session, terraform, initialized };
+    let mut stack = Stack { session, terraform, initialized, committed_lock_file };
     let report =
         session.step(names::PLAN, async |log, _| Box::pin(stack.rehearse(upgrade, log)).await).await?;
     session.callback.tell(Method::POST, "rehearsal", &report).await
@@ -77,9 +83,11 @@ pub(crate) async fn run(session: &Session, upgrade: &Upgrade) -> Result<(), Step
 impl Stack<'_> {
     async fn rehearse(&mut self, upgrade: &Upgrade, log: &Log) -> Result<RehearsalReport, StepError> {
         let session = self.session;
-        let redact = |text: &str| session.secrets.redact_text(text);
-        let skipped =
-            |kind, why: String| Ok(RehearsalReport::Skipped(Findings::of(kind, why, None).finish(redact)));
+        let report = |installation, findings: Findings| {
+            let findings = findings.finish(|text| session.secrets.redact_text(text));
+            Ok(RehearsalReport { installation, findings })
+        };
+        let skipped = |kind, why: String| report(Installation::Skipped, Findings::of(kind, why, None));
         let version =
             Version::parse(&upgrade.version).map_err(|error| StepError::Permanent(error.to_string()))?;
         let current = match upgrade.kind {
@@ -108,20 +116,20 @@ impl Stack<'_> {
         };
         let switch = match switch {
             Err(StepError::Permanent(why)) => {
-                return Ok(RehearsalReport::Unavailable(redact(&why).unwrap_or(why)));
+                let findings = Findings::of(NotCompared, "the version cannot be installed", Some(why));
+                return report(Installation::Failed, findings);
             }
             other => other?,
         };
         let mut findings = Findings::default();
-        match &switch {
-            Switch::Provider(_) => providers::list_constraints(self, upgrade, &version, &mut findings),
-            Switch::Tool(tool) => tool.lift_constraints(self, &mut findings)?,
+        if upgrade.kind == UpgradeKind::Provider {
+            providers::list_constraints(self, upgrade, &version, &mut findings);
         }
         terraform::tell(&self.initialized.proxy, log);
         Box::pin(adopted_outputs::serve(session, &self.terraform, &self.initialized.modules, log)).await?;
         self.terraform.check_values(log)?;
         Box::pin(self.compare(switch, upgrade, log, &mut findings)).await?;
-        Ok(RehearsalReport::Tried(findings.finish(redact)))
+        report(Installation::Succeeded, findings)
     }
 
     fn obstacle(&self) -> Option<String> {
@@ -139,7 +147,7 @@ impl Stack<'_> {
         findings: &mut Findings,
     ) -> Result<(), StepError> {
         let session = self.session;
-        let snapshot = Snapshot::of_checkout(session, &self.terraform)?;
+        let mut snapshot = Snapshot::of_checkout(session, &self.terraform)?;
         log.line("Planning as it is");
         let current = Box::pin(Plan::create(self, log)).await?;
         if let Some(why) = current.obstacle() {
@@ -147,14 +155,20 @@ impl Stack<'_> {
             return Ok(());
         }
         snapshot.restore()?;
-        let known = BTreeSet::from_iter(log.notices().notices.into_iter().map(|notice| notice.summary));
+        // `fileset` sees the override files. The third plan has them too, so their effect is not blamed on the upgrade.
+        if let Switch::Tool(tool) = &switch {
+            tool.lift_constraints(self, findings)?;
+            snapshot = Snapshot::of_checkout(session, &self.terraform)?;
+        }
+        let identify = |notice: &Notice| (notice.summary.clone(), notice.location());
+        let known = BTreeSet::from_iter(log.notices().notices.iter().map(identify));
         log.line(&format!("Planning with {upgrade}"));
         let upgraded = match &mut switch {
             Switch::Provider(provider) => Box::pin(provider.plan(self, log)).await,
-            Switch::Tool(tool) => Box::pin(tool.plan(self, log)).await,
+            Switch::Tool(tool) => Box::pin(tool.plan(self, log, findings)).await,
         };
         let mut added = log.notices().notices;
-        added.retain(|notice| notice.is_error() || !known.contains(&notice.summary));
+        added.retain(|notice| notice.is_error() || !known.contains(&identify(notice)));
         let upgraded = match upgraded {
             Err(Failure::Setup(error) | Failure::Plan(error))
                 if !matches!(error, StepError::Permanent(_)) =>
@@ -225,7 +239,7 @@ impl Failure {
 fn add_notice(findings: &mut Findings, kind: RehearsalKind, notice: &Notice) {
     let mut summary = notice.summary.clone();
     if let Some(name) = notice.detail.as_deref().and_then(|detail| detail.split('"').nth(1))
-        && NAMING_ERRORS.contains(&summary.as_str())
+        && NAMING_SUMMARIES.contains(&summary.as_str())
     {
         summary += &format!(" \"{name}\"");
     }

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use plumbline_formats::plans::parse_comparable;
 use serde_json::Value;
 
 use super::Stack;
 use crate::error::StepError;
-use crate::files::copy_left_by_child;
 use crate::logs::Log;
-use crate::plan::{self, PLAN_NAME};
-use crate::{external, redaction_set, upstreams, workspace_name};
+use crate::{plan, redaction_set, unsaved_plans, upstreams};
 
 pub(super) const NO_OP: &str = "no-op";
 pub(super) const FAIL: &str = "fail";
@@ -20,44 +19,16 @@ pub(super) struct Plan(pub(super) Value);
 impl Plan {
     /// Fails unless the plan is complete.
     pub(super) async fn create(stack: &Stack<'_>, log: &Log) -> Result<Self, StepError> {
-        let layout = &stack.session.layout;
-        let created = Box::pin(Self::read(stack, log)).await;
-        // The current version would apply an upgraded plan file.
-        for directory in [&layout.made, &layout.given, &layout.ours] {
-            let _ = std::fs::remove_file(directory.join(PLAN_NAME));
-        }
-        let plan = created?;
+        let Stack { session, terraform, initialized, .. } = stack;
+        let json =
+            unsaved_plans::create(session, terraform, &initialized.proxy, log, &[], &session.stop).await?;
+        let plan = Self(parse_comparable(&json).map_err(plan::unreadable)?);
+        redaction_set::add_planned(session, &plan.0);
+        Box::pin(upstreams::check(session, &json, log)).await?;
         if !plan.is_complete() {
             return Err(StepError::Permanent("the plan is incomplete".into()));
         }
         Ok(plan)
-    }
-
-    async fn read(
-        Stack { session, terraform, initialized }: &Stack<'_>,
-        log: &Log,
-    ) -> Result<Self, StepError> {
-        let layout = &session.layout;
-        let [made, given, json] =
-            [&layout.made, &layout.given, &layout.ours].map(|path| path.join(PLAN_NAME));
-        let output = (made.as_path(), &["-lock=false"][..]);
-        let ended =
-            plan::run_tool(session, terraform, &initialized.proxy, log, output, &session.stop).await?;
-        plan::require_planned(&ended)?;
-        let failed = || StepError::machine("failed to read the plan");
-        copy_left_by_child(&made, &given).and_then(|_| session.isolation.share(&given)).map_err(failed())?;
-        workspace_name::check_plan(session, terraform, &given)?;
-        external::check_plan(&given)?;
-        let overlay = terraform.overlay()?;
-        terraform.derive(log, &["show", "-json", &given.to_string_lossy()], &json).await?;
-        drop(overlay);
-        let json = std::fs::read(json).map_err(failed())?;
-        // The cause could quote the plan.
-        let plan =
-            serde_json::from_slice(&json).map_err(|_| StepError::Permanent("the plan is not JSON".into()))?;
-        redaction_set::add_planned(session, &plan);
-        Box::pin(upstreams::check(session, &json, log)).await?;
-        Ok(Self(plan))
     }
 
     /// OpenTofu and older versions of Terraform do not report `complete`.
@@ -101,11 +72,19 @@ impl Plan {
         for one in items(&self.0["action_invocations"]) {
             all.insert(address(one, ""), Change::new("action", &Value::Null, Some("invoke")));
         }
-        for one in
-            items(&self.0["checks"]).iter().filter(|one| one["status"] == "fail" || one["status"] == "error")
-        {
-            let address = one["address"]["to_display"].as_str().unwrap_or_default();
-            all.insert(address.to_owned(), Change::new("check", &Value::Null, Some(FAIL)));
+        // A resource or output with a condition has a check at its own address.
+        for check in items(&self.0["checks"]) {
+            let instances = items(&check["instances"]);
+            let instances = if instances.is_empty() { std::slice::from_ref(check) } else { instances };
+            for one in instances.iter().filter(|one| one["status"] == "fail" || one["status"] == "error") {
+                let address = one["address"]["to_display"].as_str().unwrap_or_default();
+                for number in 1..=items(&one["problems"]).len().max(1) {
+                    all.insert(
+                        format!("{address} (failure {number})"),
+                        Change::new("check", &Value::Null, Some(FAIL)),
+                    );
+                }
+            }
         }
         all
     }

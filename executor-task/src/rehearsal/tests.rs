@@ -1,3 +1,4 @@
+use plumbline_formats::plans::parse_comparable;
 use plumbline_formats::protocol::rehearsals::Findings;
 use serde_json::{Value, json};
 
@@ -51,6 +52,11 @@ fn only_what_the_upgrade_adds_or_removes_is_reported() {
         (replace.clone(), replace.clone(), "no_new_changes"),
         (replace, change(&["delete"], old.clone(), Value::Null), "replaces db: deleted"),
         (create(old.clone()), create(regional("1")), "no_new_changes"),
+        (
+            with(create(old.clone()), "after_sensitive", json!({ "open": true })),
+            create(old.clone()),
+            "changes db: open",
+        ),
         (create(json!({ "open": null })), create(json!({ "open": true })), "changes db: open"),
         (
             create(old.clone()),
@@ -63,6 +69,11 @@ fn only_what_the_upgrade_adds_or_removes_is_reported() {
             "no_new_changes",
         ),
         (create(json!({ "rule": [] })), create(json!({ "rule": [{ "a": 1 }] })), "changes db: rule.a"),
+        (
+            with(unchanged.clone(), "importing", json!({ "id": "one" })),
+            with(unchanged.clone(), "importing", json!({ "id": "two" })),
+            "changes db: import ID",
+        ),
         (
             unchanged.clone(),
             with(unchanged.clone(), "importing", json!({})),
@@ -142,7 +153,53 @@ fn a_move_and_a_failed_check_are_changes_and_a_value_that_was_unknown_is_noted()
     let unchanged = change(&["no-op"], json!({}), json!({}));
     let mut upgraded = plan(&unchanged);
     upgraded.0["resource_changes"][0]["previous_address"] = json!("db.old");
-    upgraded.0["checks"] = json!([{ "address": { "to_display": "check.it" }, "status": "fail" }]);
+    upgraded.0["checks"] = json!([{ "address": { "to_display": "db.main" }, "status": "fail" }]);
     let expected = ["changes check: fail instead of no-op", "changes db: move instead of no-op"];
     assert_eq!(lines(Comparison::of(&plan(&unchanged), &upgraded)), expected);
+}
+
+#[test]
+fn a_check_that_already_fails_does_not_hide_its_second_failure() {
+    let failing = |count| {
+        let (address, problems) = (json!({ "to_display": "check.it" }), vec![json!({}); count]);
+        let instance = json!({ "address": address, "status": "fail", "problems": problems });
+        Plan(json!({ "checks": [{ "address": address, "status": "fail", "instances": [instance] }] }))
+    };
+    assert_eq!(lines(Comparison::of(&failing(1), &failing(1))), ["no_new_changes"]);
+    assert_eq!(lines(Comparison::of(&failing(1), &failing(2))), ["changes check: fail instead of no-op"]);
+}
+
+#[test]
+fn long_numbers_are_compared_exactly_and_ephemeral_resources_are_ignored() {
+    let read = |number: &str, more: &[Value]| {
+        let mut json = with(
+            plan(&change(&["create"], Value::Null, json!({ "n": "N" }))).0,
+            "format_version",
+            json!("1.2"),
+        );
+        json["resource_changes"].as_array_mut().unwrap().extend_from_slice(more);
+        Plan(parse_comparable(json.to_string().replace("\"N\"", number).as_bytes()).unwrap())
+    };
+    let opened =
+        json!({ "address": "ephemeral.a.b", "mode": "ephemeral", "change": { "actions": ["open"] } });
+    let current = read("100000000000000000001", &[]);
+    assert_eq!(
+        lines(Comparison::of(&current, &read("100000000000000000001", &[opened]))),
+        ["no_new_changes"]
+    );
+    assert_eq!(lines(Comparison::of(&current, &read("100000000000000000002", &[]))), ["changes db: n"]);
+}
+
+#[test]
+fn a_timestamp_in_an_instance_key_is_unstable() {
+    let keyed = |key: &str| {
+        let mut plan = plan(&change(&["create"], Value::Null, json!({ "name": key })));
+        plan.0["resource_changes"][0]["address"] = json!(format!("db.main[\"{key}\"]"));
+        plan
+    };
+    for (again, expected) in [("3", "no_new_changes"), ("1", "changes db: create instead of no-op")] {
+        let mut comparison = Comparison::of(&keyed("1"), &keyed("2"));
+        comparison.subtract(&Comparison::of(&keyed("1"), &keyed(again)));
+        assert_eq!(lines(comparison)[0], expected);
+    }
 }

@@ -142,7 +142,7 @@ impl Route {
             "/external-state" => plumbline_test_support::executors::external_report("app", Some(1)),
             "/steps/{position}" => json!({ "status": "running", "summary": {}, "commit": "c0".repeat(20),
                                            "tool": "terraform", "tool_version": "1.11.4" }),
-            "/rehearsal" => json!({ "tried": [] }),
+            "/rehearsal" => json!({ "installation": "succeeded", "findings": [] }),
             "/state-check" => json!(plumbline_core::formats::protocol::state_checks::StateReport::default()),
             "/reports" => json!({ "reports": [] }),
             "/code" => json!({ "other_paths": [] }),

@@ -57,8 +57,16 @@ impl World<'_> {
                 accepted(executor.fail("permanent", "terraform plan exited with 1").await).unwrap();
             } else {
                 let found = json!({ "kind": "replaces", "summary": "db: name", "places": [], "count": 0 });
-                accepted(executor.call(Method::POST, "rehearsal", json!({ "tried": [found] })).await)
-                    .unwrap();
+                accepted(
+                    executor
+                        .call(
+                            Method::POST,
+                            "rehearsal",
+                            json!({ "installation": "succeeded", "findings": [found] }),
+                        )
+                        .await,
+                )
+                .unwrap();
             }
             self.model.events.push(Event::Rehearsed);
         }

@@ -14,8 +14,8 @@ const NAME_BYTES_MAX: usize = 200;
 const GROUPS_MAX: usize = 50;
 const EXAMPLES_MAX: usize = 3;
 const LIMITS: &str = "A rehearsal compares plans. It cannot show what fails during an apply, missing write permissions, attributes \
-    in ignore_changes, resources with a count of zero, data sources that are read during the apply, or the effect of changed \
-    outputs on other workspaces.";
+    in ignore_changes, resources with a count of zero, data sources that are read during the apply, hooks under the new \
+    version, or the effect of changed outputs on other workspaces.";
 
 /// Returns it as lock files spell it. The error has the field and the reason.
 pub(super) fn check(upgrade: Upgrade) -> Result<Upgrade, (&'static str, &'static str)> {

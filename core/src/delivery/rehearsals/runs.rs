@@ -9,7 +9,7 @@ use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::rehearsals as runs;
 use crate::formats::ids::{BusinessUnitId, RunId};
-use crate::formats::protocol::rehearsals::{RehearsalReport, Upgrade};
+use crate::formats::protocol::rehearsals::{Installation, RehearsalReport, Upgrade};
 use crate::platform::access::Scope;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Query, Tx};
@@ -62,24 +62,23 @@ pub(crate) async fn get_upgrade(query: &impl Query, run: RunId) -> Result<Upgrad
 pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: RehearsalReport) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let doubt = runs::find_doubt(&tx, caller).await?;
+    let doubt = runs::finish(&tx, deps, caller).await?;
     let (id, upgrade) =
         store::find_of_run(&tx, caller.run_id).await?.ok_or(RunError::NotFound("rehearsal"))?;
-    let findings = match report {
-        RehearsalReport::Skipped(findings) => findings,
-        RehearsalReport::Tried(findings) => {
+    let RehearsalReport { installation, mut findings } = report;
+    match installation {
+        Installation::Skipped => {}
+        Installation::Failed => {
+            let why =
+                String::from_iter(findings.iter().flat_map(|one| one.places.iter().map(String::as_str)));
+            store::refuse_unless_installed(&tx, id, &format!("{upgrade} cannot be installed: {why}")).await?;
+        }
+        Installation::Succeeded => {
             store::set_installed(&tx, id).await?;
-            doubt.map_or(findings, |(summary, detail)| rules::not_compared(summary, detail))
+            findings = doubt.map_or(findings, |(summary, detail)| rules::not_compared(summary, detail));
         }
-        RehearsalReport::Unavailable(why) => {
-            let findings = rules::not_compared("the version cannot be installed", Some(why));
-            let refusal = format!("{upgrade} cannot be installed: {}", findings[0].places.concat());
-            store::refuse_unless_installed(&tx, id, &refusal).await?;
-            findings
-        }
-    };
+    }
     store::set_findings(&tx, id, caller.workspace_id, &findings).await?;
-    runs::finish(&tx, deps, caller).await?;
     tx.commit().await?;
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;

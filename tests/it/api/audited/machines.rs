@@ -344,7 +344,7 @@ async fn rehearsal(stage: &AuditFixture, unit: &Unit) -> Request {
         "UPDATE rehearsal_workspaces SET run_id = '{run}' WHERE rehearsal_id = '{id}' AND workspace_id = '{workspace}'"
     );
     stage.execute(&link).await;
-    of(&executor, unit, "POST", "rehearsal").with(json!({ "tried": [] }))
+    of(&executor, unit, "POST", "rehearsal").with(json!({ "installation": "succeeded", "findings": [] }))
 }
 
 async fn state_check(stage: &AuditFixture, unit: &Unit) -> Request {

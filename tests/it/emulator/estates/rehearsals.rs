@@ -150,6 +150,11 @@ async fn another_tool_plans_despite_required_versions_and_with_the_same_provider
         ("app/child.tf", module),
         ("app/versions.tf", pinned),
         ("child/main.tf", pinned),
+        (
+            "listing/main.tf",
+            "resource \"terraform_data\" \"it\" { triggers_replace = fileset(\".\", \"*.tf\") }\n",
+        ),
+        ("listing/versions.tf", pinned),
         ("own/main.tf", &own),
         ("shadowed/main.tf", PLAIN),
         ("shadowed/main.tofu", "resource \"terraform_data\" \"it\" { triggers_replace = 1 }\n"),
@@ -170,7 +175,7 @@ async fn another_tool_plans_despite_required_versions_and_with_the_same_provider
         .terminal
         .ok("echo correct-horse | plumb var set word --secret --value-stdin --all-workspaces")
         .await;
-    for name in ["app", "own", "shadowed", "program", "keyed"] {
+    for name in ["app", "listing", "own", "shadowed", "program", "keyed"] {
         estate.create(name, "").await;
         estate.apply(name).await;
     }
@@ -186,7 +191,14 @@ async fn another_tool_plans_despite_required_versions_and_with_the_same_provider
 
     let report = rehearse(&estate, "--tool tofu=1.11.5").await;
 
-    assert_found(&report, "app", &["no_new_changes", "constraint required_version = \"~> 1.15.0\""]);
+    let unpinned = "constraint tofu selects another version of hashicorp/local";
+    assert_found(
+        &report,
+        "app",
+        &["no_new_changes", "constraint required_version = \"~> 1.15.0\"", unpinned],
+    );
+    assert_found(&report, "listing", &["no_new_changes", "unstable terraform_data"]);
+    assert_eq!(report["listing"].len(), 3, "nothing is pending: {:?}", report["listing"]);
     assert_found(&report, "own", &["fails Unsupported block type \"action\""]);
     assert_found(&report, "shadowed", &["replaces terraform_data: triggers_replace"]);
     assert_found(&report, "program", &["not_compared the data source local_command runs a program"]);

@@ -43,7 +43,13 @@ async fn send(executor: &FakeExecutor<'_>, report: Value) {
 }
 
 fn tried(kind: &str, summary: &str) -> Value {
-    json!({ "tried": [{ "kind": kind, "summary": summary, "places": [], "count": 0 }] })
+    let finding = json!({ "kind": kind, "summary": summary, "places": [], "count": 0 });
+    json!({ "installation": "succeeded", "findings": [finding] })
+}
+
+fn unavailable(why: &str) -> Value {
+    let finding = json!({ "kind": "not_compared", "summary": "not installed", "places": [why], "count": 1 });
+    json!({ "installation": "failed", "findings": [finding] })
 }
 
 /// The status, and each group as `count kind summary`.
@@ -148,7 +154,7 @@ async fn one_run_tries_the_version_before_the_others_fill_the_background_slots()
     let unknown = start(&world).await;
     let first = next(&world).await;
     assert_eq!(world.live_tasks("run_plan").await, 1);
-    send(&first, json!({ "unavailable": "no available releases match" })).await;
+    send(&first, unavailable("no available releases match")).await;
     dispatch(&world).await;
     assert_eq!(
         (report(&world, &unknown).await.0.as_str(), world.live_tasks("run_plan").await),
@@ -159,7 +165,7 @@ async fn one_run_tries_the_version_before_the_others_fill_the_background_slots()
     send(&next(&world).await, tried("no_new_changes", "")).await;
     world.run_sql("DELETE FROM tasks").await;
     assert!(tick(&world).await, "a lost dispatch is requested again");
-    send(&next(&world).await, json!({ "unavailable": "a pool has no mirror" })).await;
+    send(&next(&world).await, unavailable("a pool has no mirror")).await;
     dispatch(&world).await;
     assert_eq!((report(&world, &path).await.0.as_str(), world.live_tasks("run_plan").await), ("running", 2));
     let own = world.trigger("plan").await;

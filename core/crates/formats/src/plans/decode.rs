@@ -10,7 +10,7 @@ use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::numbers::quote_ambiguous;
+use super::numbers::{quote_ambiguous, quote_long};
 use crate::text::truncate;
 
 /// Why a plan could not be read.
@@ -82,9 +82,16 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, PlanUnreadable> {
 
 /// The one plan in these bytes, parsed so that long numbers that differ do not compare as equal.
 pub(super) fn parse(bytes: &[u8]) -> Result<Value, PlanUnreadable> {
-    let text = decode(bytes)?;
-    let mut plan: Value =
-        serde_json::from_str(&quote_ambiguous(&text)).map_err(|error| PlanUnreadable::unfit(&error))?;
+    parse_text(&quote_ambiguous(&decode(bytes)?))
+}
+
+/// The one plan in these bytes, unredacted, for a comparison with another plan. Its long numbers are strings.
+pub fn parse_comparable(bytes: &[u8]) -> Result<Value, PlanUnreadable> {
+    parse_text(&quote_long(&decode(bytes)?))
+}
+
+fn parse_text(text: &str) -> Result<Value, PlanUnreadable> {
+    let mut plan: Value = serde_json::from_str(text).map_err(|error| PlanUnreadable::unfit(&error))?;
     // OpenTofu 1.11 lists each ephemeral resource that it opens, although that changes nothing.
     if let Some(Value::Array(changes)) = plan.get_mut("resource_changes") {
         changes.retain(|resource| resource["mode"] != "ephemeral");

@@ -30,6 +30,8 @@ pub use book::{BookUnreadable, INDEX_BYTES_MAX, PageRange, PlanBook, PlanIndex, 
 pub use changes::{AttributeChange, ChangeKind, PlanChange};
 pub use decode::PlanUnreadable;
 pub(crate) use decode::decode;
+#[doc(hidden)]
+pub use decode::parse_comparable;
 pub(crate) use diff::value_differences;
 pub use drift::{DriftType, PlanDrift, ResourceDrift, find_drift};
 #[doc(hidden)]

@@ -9,25 +9,32 @@ use serde_json::Number;
 ///
 /// Every occurrence is quoted, so that redaction still finds the copies of a sensitive number. `json` must be valid.
 pub(super) fn quote_ambiguous(json: &str) -> Cow<'_, str> {
-    let may_round = |text: &str| {
-        text.len() > f64::DIGITS as usize && text.parse::<Number>().is_ok_and(|number| number.is_f64())
-    };
-    let long = Vec::from_iter(numbers(json).filter(|(_, text)| may_round(text)));
-    if long.is_empty() {
+    if !numbers(json).any(|(_, text)| may_round(text)) {
         return Cow::Borrowed(json);
     }
     let mut spellings: HashMap<Option<u64>, HashSet<&str>> = HashMap::new();
     for (_, text) in numbers(json) {
         spellings.entry(rounded_bits(text)).or_default().insert(text);
     }
+    quote(json, |text| spellings[&rounded_bits(text)].len() > 1)
+}
+
+/// Turns every long number into a string, for a comparison with another document.
+pub(super) fn quote_long(json: &str) -> Cow<'_, str> {
+    quote(json, |_| true)
+}
+
+fn quote(json: &str, is_wanted: impl Fn(&str) -> bool) -> Cow<'_, str> {
     let (mut quoted, mut end) = (String::new(), 0);
-    for (at, text) in long {
-        if spellings[&rounded_bits(text)].len() > 1 {
-            quoted.extend([&json[end..at], "\"", text, "\""]);
-            end = at + text.len();
-        }
+    for (at, text) in numbers(json).filter(|(_, text)| may_round(text) && is_wanted(text)) {
+        quoted.extend([&json[end..at], "\"", text, "\""]);
+        end = at + text.len();
     }
     if quoted.is_empty() { Cow::Borrowed(json) } else { Cow::Owned(quoted + &json[end..]) }
+}
+
+fn may_round(text: &str) -> bool {
+    text.len() > f64::DIGITS as usize && text.parse::<Number>().is_ok_and(|number| number.is_f64())
 }
 
 fn rounded_bits(text: &str) -> Option<u64> {

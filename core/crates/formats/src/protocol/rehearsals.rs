@@ -79,7 +79,7 @@ crate::words! {
         Unstable => "unstable",
         /// Only the upgraded plan has this warning.
         NewWarning => "new_warning",
-        /// A version constraint excludes the version.
+        /// A version constraint excludes the version, or one is needed to keep a provider's version.
         Constraint => "constraint",
     }
 }
@@ -133,14 +133,24 @@ impl Findings {
     }
 }
 
+crate::words! {
+    /// What became of the new version in one run.
+    Installation {
+        /// The run ended before it tried to install the version.
+        Skipped => "skipped",
+        /// The version could not be installed. The finding's place has the reason.
+        Failed => "failed",
+        /// The version was installed.
+        Succeeded => "succeeded",
+    }
+}
+
 /// The body of `POST rehearsal`, which ends the run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum RehearsalReport {
-    /// The version could not be installed, for this reason.
-    Unavailable(String),
-    /// The run ended before it tried to install the version.
-    Skipped(Vec<RehearsalFinding>),
-    /// The version was installed.
-    Tried(Vec<RehearsalFinding>),
+#[serde(deny_unknown_fields)]
+pub struct RehearsalReport {
+    /// What became of the new version.
+    pub installation: Installation,
+    /// The workspace's class, and its notes.
+    pub findings: Vec<RehearsalFinding>,
 }

@@ -2,19 +2,16 @@
 
 use std::time::Duration;
 
-use serde_json::json;
-
 use super::{Origin, create};
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::service::records::{self, leases};
-use crate::delivery::runs::{NewRun, Run, RunError, RunOptions, RunStatus, StepPhase, store};
+use crate::delivery::runs::service::ending;
+use crate::delivery::runs::service::records::leases;
+use crate::delivery::runs::{NewRun, Run, RunError, RunOptions, RunStatus, store};
 use crate::formats::protocol::RunCommand;
-use crate::platform::access::{Actor, Ctx};
+use crate::platform::access::Ctx;
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::audit::{self, Action};
 use crate::platform::db::Tx;
-use crate::platform::tasks::{self, FinishedOutcome};
 use crate::targets::workspaces::Workspace;
 
 pub(crate) const WORKSPACE_NAME: &str = "state-check";
@@ -50,11 +47,7 @@ pub(crate) async fn finish(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(), R
     store::plans::finish(tx, &mut run, to, Duration::ZERO)
         .await?
         .ok_or(RunError::IllegalMove { from, to })?;
-    store::steps::close_phase(tx, run.run.id, StepPhase::Plan).await?;
-    tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, None, None).await?;
-    let details = json!({ "status": to, "commit": run.run.commit_sha });
-    audit::service::record(tx, &records::entry(&run.run, Actor::System, Action::RunPlanned, details)).await?;
-    Ok(())
+    ending::close_without_plan(tx, caller, &run.run).await
 }
 
 /// The workspace of a check has no state, and is about to be deleted.

@@ -14,13 +14,14 @@ use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::{self, followers};
 use crate::delivery::runs::store::{self, StoredRun, waiting};
-use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus, StepPhase, remote};
 use crate::formats::ids::{IdSource, RunId, WorkspaceId};
 use crate::formats::protocol::StepStatus;
 use crate::platform::access::{Actor, Scope};
+use crate::platform::attempts::ExecutorCaller;
 use crate::platform::audit::{self, Action};
 use crate::platform::db::Tx;
-use crate::platform::tasks::{self, TaskKind};
+use crate::platform::tasks::{self, FinishedOutcome, TaskKind};
 use crate::state_backend::resources;
 use crate::targets::workspaces;
 
@@ -138,5 +139,18 @@ pub async fn start_waiting(tx: &Tx<'_>, deps: &Deps, workspace_id: WorkspaceId) 
     if workspace.is_some_and(|workspace| workspace.takes_next_run()) {
         start_next_waiting(tx, deps.ids, workspace_id).await?;
     }
+    Ok(())
+}
+
+/// Closes the steps and the task of a run that became `planned` without keeping a plan.
+pub(crate) async fn close_without_plan(
+    tx: &Tx<'_>,
+    caller: &ExecutorCaller,
+    run: &Run,
+) -> Result<(), RunError> {
+    store::steps::close_phase(tx, run.id, StepPhase::Plan).await?;
+    tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, None, None).await?;
+    let details = json!({ "status": RunStatus::Planned, "commit": run.commit_sha });
+    audit::service::record(tx, &records::entry(run, Actor::System, Action::RunPlanned, details)).await?;
     Ok(())
 }
