@@ -341,7 +341,8 @@ async fn rehearsal(stage: &AuditFixture, unit: &Unit) -> Request {
         (stage.executor(&run).await, crate::api::rehearsal_rows::insert(stage.plane(), unit.id).await);
     let workspace = executor.bundle.workspace_id;
     let link = format!(
-        "UPDATE rehearsal_workspaces SET run_id = '{run}' WHERE rehearsal_id = '{id}' AND workspace_id = '{workspace}'"
+        "UPDATE rehearsal_workspaces SET run_id = '{run}' WHERE rehearsal_id = '{id}' AND workspace_id = '{workspace}';
+         UPDATE runs SET trigger_source = 'rehearsal' WHERE id = '{run}'"
     );
     stage.execute(&link).await;
     of(&executor, unit, "POST", "rehearsal").with(json!({ "installation": "succeeded", "findings": [] }))
