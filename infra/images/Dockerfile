@@ -199,7 +199,7 @@ WORKDIR /var/task
 COPY --from=rds-ca --chmod=0644 /rds-ca.pem ./
 COPY --from=binaries /plumbline-outbound ./bootstrap
 ENTRYPOINT ["/var/task/bootstrap"]
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 LABEL org.opencontainers.image.vendor="Plumbline" \
       org.opencontainers.image.title="Plumbline outbound function" \
       org.opencontainers.image.version="${VERSION}"
@@ -210,7 +210,7 @@ ENV PLUMBLINE_LISTEN=0.0.0.0:8080
 EXPOSE 8080
 ENTRYPOINT ["/usr/local/bin/plumbline-server"]
 CMD ["serve"]
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 LABEL org.opencontainers.image.vendor="Plumbline" \
       org.opencontainers.image.title="Plumbline server" \
       org.opencontainers.image.version="${VERSION}"
@@ -270,7 +270,7 @@ ENV PLUMBLINE_TOOL_DIRS=/opt/tools PLUMBLINE_WITH_TERRAFORM=$WITH_TERRAFORM TMPD
 VOLUME /work /tmp
 WORKDIR /work
 ENTRYPOINT ["/usr/local/bin/executor-task"]
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 LABEL org.opencontainers.image.vendor="Plumbline" \
       org.opencontainers.image.title="Plumbline executor" \
       org.opencontainers.image.version="${VERSION}"

@@ -2,4 +2,4 @@ apiVersion: v2
 name: plumbline
 description: Control plane for Terraform and Helm, with executors as Kubernetes Jobs
 type: application
-version: 0.5.0
+version: 0.6.0
