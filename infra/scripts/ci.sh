@@ -84,7 +84,7 @@ together() {
 build_every_target() {
   {
     build_programs --tests --bench budgets &&
-      cargo build --locked --no-default-features --bins --package=plumbline "${WORKSPACE_FEATURES[@]}" &&
+      cargo build --locked --no-default-features --bins "${WORKSPACE_FEATURES[@]}" &&
       build_all --tests --bench budgets
   } 2>&1 | tee "$scratch/build"
 }

@@ -8,9 +8,9 @@ export PATH="$PATH:${CARGO_HOME:-$HOME/.cargo}/bin:/usr/local/cargo/bin:/usr/loc
 BIN=$(cd "$ROOT" && realpath -m "${CARGO_TARGET_DIR:-target}/debug")
 # The binaries that a local installation needs.
 PROGRAMS=(plumbline-emulator executor-task plumb)
-# These packages depend on all others. Selected beside another package, they give its dependencies the workspace's features.
+# Together, these packages depend on all others. Selected beside another package, they give its dependencies the workspace's features.
 # shellcheck disable=SC2034
-WORKSPACE_FEATURES=(--package=plumbline-test-{suites,released-api})
+WORKSPACE_FEATURES=(--package=plumbline{,-test-suites,-test-cli})
 cd "$ROOT" || exit 1
 
 say() { printf '%s\n' "$*"; }
@@ -52,7 +52,7 @@ build_programs() {
 }
 
 # The remaining programs, and the tests that need the ECS and Lambda SDKs.
-build_other_programs() { cargo build --locked --bins --test aws --test released_api; }
+build_other_programs() { cargo build --locked --bins --test aws; }
 
 # Arguments select further test programs.
 build_all() { build_programs "$@" && build_other_programs; }

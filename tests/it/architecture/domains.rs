@@ -29,14 +29,6 @@ fn a_domain_imports_only_lower_domains() {
 }
 
 #[test]
-fn the_workspace_does_not_use_the_compatibility_paths() {
-    let old = imports()
-        .into_iter()
-        .filter(|(file, path)| rank(path).is_none() && !file.starts_with("tests/released-api/"));
-    assert_eq!(describe(old), Vec::<String>::new());
-}
-
-#[test]
 fn the_scanner_resolves_every_form_of_path() {
     let source = r##"
         /// See [`crate::documented`].

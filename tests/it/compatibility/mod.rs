@@ -5,7 +5,6 @@
 mod api;
 mod cli;
 mod data;
-mod library;
 mod migrations;
 mod names;
 mod surface;
