@@ -55,7 +55,7 @@ check() {
 no_second_tls_stack() {
   local crates
   crates=$(cargo tree --locked --workspace --target all --prefix none) &&
-    ! grep -E '^(aws-lc-sys|openssl-sys) v' <<<"$crates"
+    ! grep -E '^(ring|openssl-sys) v' <<<"$crates"
 }
 
 format() {

@@ -100,7 +100,7 @@ async fn create(root: &Path, url: &str) -> anyhow::Result<()> {
 
 /// Uses the public API as the admin. Each step can be repeated, and an existing catalog is never replaced.
 async fn register(root: &Path, url: &str, facts: &Facts, tool: &str) -> anyhow::Result<()> {
-    let http = plumbline_http::builder().no_proxy().build()?;
+    let http = reqwest::Client::builder().no_proxy().build()?;
     let call = async |token: &str, method, path: &str, body: Value| {
         let request = http.request(method, format!("{}/api/v1/{path}", facts.url)).bearer_auth(token);
         let response = request.header("X-Business-Unit", "default").json(&body).send().await?;

@@ -118,9 +118,7 @@ fn create_certificate(certificate_file: &Path, key_file: &Path) -> anyhow::Resul
 
 fn load_certificate(certificate_file: &Path, key_file: &Path) -> anyhow::Result<TlsAcceptor> {
     let certificate = CertificateDer::from_pem_file(certificate_file)?;
-    let provider = plumbline_http::tls_provider();
-    let config = rustls::ServerConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()?
+    let config = rustls::ServerConfig::builder()
         .with_no_client_auth()
         .with_single_cert(vec![certificate], PrivateKeyDer::from_pem_file(key_file)?)?;
     Ok(TlsAcceptor::from(Arc::new(config)))

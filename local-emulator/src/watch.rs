@@ -72,7 +72,7 @@ impl Watch {
             tokio::time::sleep(POLL).await;
         }
         tracing::info!("cargo lambda watch listens on 127.0.0.1:{port}");
-        let http = plumbline_http::builder().no_proxy().timeout(BUILD_TIMEOUT).build()?;
+        let http = reqwest::Client::builder().no_proxy().timeout(BUILD_TIMEOUT).build()?;
         Ok(Self { process, directory: directory.to_owned(), port, http })
     }
 

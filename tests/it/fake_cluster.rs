@@ -29,7 +29,6 @@ pub struct FakeCluster {
 
 impl FakeCluster {
     pub async fn start() -> Self {
-        plumbline_http::install_tls_provider();
         let directory = tempfile::tempdir().unwrap();
         let at = directory.path();
         authority(at, "ca");
@@ -38,13 +37,8 @@ impl FakeCluster {
         certificate(at, "client", None);
         let mut roots = rustls::RootCertStore::empty();
         roots.add(certificates::read(&at.join("ca.pem")).remove(0)).unwrap();
-        let clients = rustls::server::WebPkiClientVerifier::builder_with_provider(
-            roots.into(),
-            plumbline_http::tls_provider(),
-        );
-        let config = rustls::ServerConfig::builder_with_provider(plumbline_http::tls_provider())
-            .with_safe_default_protocol_versions()
-            .unwrap()
+        let clients = rustls::server::WebPkiClientVerifier::builder(roots.into());
+        let config = rustls::ServerConfig::builder()
             .with_client_cert_verifier(clients.allow_unauthenticated().build().unwrap())
             .with_single_cert(
                 certificates::read(&at.join("server.pem")),

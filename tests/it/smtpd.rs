@@ -63,15 +63,12 @@ impl Smtpd {
 
     /// With the certificate `server`, or with the self-signed `other`.
     pub async fn start_as(name: &str) -> Self {
-        plumbline_http::install_tls_provider();
         let directory = tempfile::tempdir().unwrap();
         let at = directory.path();
         authority(at, "ca");
         authority(at, "other");
         certificate(at, "server", Some("localhost"));
-        let config = rustls::ServerConfig::builder_with_provider(plumbline_http::tls_provider())
-            .with_safe_default_protocol_versions()
-            .unwrap()
+        let config = rustls::ServerConfig::builder()
             .with_no_client_auth()
             .with_single_cert(
                 certificates::read(&at.join(name).with_extension("pem")),

@@ -49,8 +49,7 @@ struct File {
 }
 
 pub(crate) async fn download(screen: &Screen, args: DownloadArgs) -> anyhow::Result<Outcome> {
-    plumbline_http::install_tls_provider();
-    let http = plumbline_http::builder().read_timeout(READ_TIMEOUT).build()?;
+    let http = reqwest::Client::builder().read_timeout(READ_TIMEOUT).build()?;
     let (progress, mut tables) = (screen.progress(), Vec::new());
     let regions =
         std::collections::BTreeSet::from_iter(args.regions.iter().map(String::as_str).chain([aws::GLOBAL]));

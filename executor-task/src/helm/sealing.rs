@@ -5,10 +5,10 @@
 
 use std::io;
 
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use plumbline_formats::digest::Sha256Digest;
 use plumbline_formats::protocol::PlanKeys;
 use plumbline_formats::variables::helm;
-use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
 use crate::error::StepError;
 use crate::session::Session;

@@ -2,12 +2,12 @@
 
 use std::num::NonZeroU32;
 
+use aws_lc_rs::digest::{SHA256, SHA256_OUTPUT_LEN, digest};
+use aws_lc_rs::rand::{SecureRandom as _, SystemRandom};
+use aws_lc_rs::{hmac, pbkdf2};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use plumbline_core::platform::secrets::SecretText;
-use ring::digest::{SHA256, SHA256_OUTPUT_LEN, digest};
-use ring::rand::{SecureRandom as _, SystemRandom};
-use ring::{hmac, pbkdf2};
 
 /// The default of Postgres.
 const ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("it is not zero");

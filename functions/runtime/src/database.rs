@@ -7,6 +7,7 @@ use plumbline_core::formats::text::percent_encode as encode;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -165,11 +166,9 @@ fn from_parts(environment: &Environment) -> Result<String, SettingError> {
 }
 
 fn client_config(environment: &Environment, tls: Tls) -> Result<ClientConfig, SettingError> {
-    let provider = plumbline_http::tls_provider();
+    let provider = default_provider();
     let (roots, algorithms) = (roots(environment)?, provider.signature_verification_algorithms);
-    let builder = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .expect("ring supports the default protocol versions");
+    let builder = ClientConfig::builder();
     let builder = if tls == Tls::VerifyCa {
         builder.dangerous().with_custom_certificate_verifier(Arc::new(ChainVerifier { roots, algorithms }))
     } else {

@@ -134,7 +134,6 @@ pub async fn deps_from(environment: &Environment) -> anyhow::Result<Deps> {
 }
 
 async fn wire(environment: &Environment, keys: Keyring) -> anyhow::Result<Deps> {
-    plumbline_http::install_tls_provider();
     let public_url = public_url(environment)?;
     Ok(Deps {
         db: database::pool(environment)?,

@@ -130,7 +130,7 @@ async fn check_health() -> anyhow::Result<()> {
         SocketAddr::V4(_) => address.set_ip(Ipv4Addr::LOCALHOST.into()),
         SocketAddr::V6(_) => address.set_ip(Ipv6Addr::LOCALHOST.into()),
     }
-    let http = plumbline_http::builder().no_proxy().timeout(HEALTH_TIMEOUT).build()?;
+    let http = reqwest::Client::builder().no_proxy().timeout(HEALTH_TIMEOUT).build()?;
     http.get(format!("http://{address}/api/v1/health/ready?object_store=false"))
         .send()
         .await?

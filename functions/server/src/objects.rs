@@ -36,7 +36,7 @@ struct Relay {
 }
 
 pub(crate) fn router(bucket_url: String, key: RelayKey) -> reqwest::Result<Router> {
-    let mut http = plumbline_http::builder().no_proxy();
+    let mut http = reqwest::Client::builder().no_proxy();
     // As in the store's own client, only HTTPS uses the proxy.
     if let Some(proxy) = bucket_url.parse().ok().as_ref().and_then(plumbline_http::proxy_for) {
         http = http.proxy(reqwest::Proxy::https(proxy)?);

@@ -31,7 +31,6 @@ pub async fn run_watchdog(
     listener: TcpListener,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
-    plumbline_http::install_tls_provider();
     let watchdog = Watchdog::from_environment(environment)?;
     let watching = if watchdog.is_some() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     let router = Router::new()
@@ -82,7 +81,7 @@ pub(crate) struct WatchdogService {
 
 impl WatchdogService {
     pub(crate) fn from_environment(environment: &Environment) -> anyhow::Result<Self> {
-        let http = plumbline_http::builder().no_proxy().timeout(SERVICE_TIMEOUT).build()?;
+        let http = reqwest::Client::builder().no_proxy().timeout(SERVICE_TIMEOUT).build()?;
         Ok(Self { url: environment.find_url(SERVICE_URL)?, http })
     }
 

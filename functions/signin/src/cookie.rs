@@ -2,6 +2,7 @@
 //!
 //! The browser can neither read nor change it. Whoever brings the provider's answer without it did not begin the sign-in.
 
+use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use axum::http::{HeaderMap, HeaderValue, header};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -9,7 +10,6 @@ use chrono::{DateTime, Utc};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::identity::oidc_logins::{COOKIE_AGE, Cli};
 use plumbline_core::platform::secrets::{Domain, Keyring, KeyringError};
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
 
 const NAME: &str = "plumbline_signin";

@@ -40,7 +40,7 @@ pub(crate) struct Web {
 
 impl Web {
     pub(crate) fn new(deps: &Deps) -> Result<Self, WebError> {
-        let http = plumbline_http::builder()
+        let http = reqwest::Client::builder()
             .proxy(reqwest::Proxy::custom(plumbline_http::proxy_for))
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)

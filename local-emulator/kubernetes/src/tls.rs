@@ -36,12 +36,8 @@ pub(crate) fn certificate(identity: &str) -> &str {
 pub(crate) fn acceptor(identity: &str) -> anyhow::Result<TlsAcceptor> {
     let certificate = CertificateDer::from_pem_slice(identity.as_bytes()).context("no certificate")?;
     let key = PrivateKeyDer::from_pem_slice(identity.as_bytes()).context("no private key")?;
-    #[expect(deprecated, reason = "the workspace has one TLS stack, which uses ring")]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = rustls::ServerConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()?
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate], key)?;
+    let config =
+        rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key)?;
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 

@@ -198,7 +198,7 @@ impl Browser {
 
     /// Signs in at the provider; gives path and query of the return.
     pub async fn at_provider(&self, address: &str) -> String {
-        let http = plumbline_http::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+        let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
         let answer = http.get(address).send().await.unwrap();
         assert_eq!(answer.status(), 302);
         let back = url::Url::parse(answer.headers()["location"].to_str().unwrap()).unwrap();

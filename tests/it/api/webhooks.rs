@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use aws_lc_rs::hmac;
 use axum::body::Body;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -13,7 +14,6 @@ use plumbline_core::platform::adapters::InProcessWaker;
 use plumbline_core::platform::db::Query as _;
 use plumbline_test_support::plane::{read, slug};
 use plumbline_test_support::world::WorkspaceFixture;
-use ring::hmac;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

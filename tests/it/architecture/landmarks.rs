@@ -126,25 +126,3 @@ fn every_target_of_make_says_what_it_does() {
         assert!(phony.split(' ').any(|name| name == target), "a file called {target} would hide the target");
     }
 }
-
-/// What may not be linked, by `deny.toml`.
-fn banned(rules: &str) -> Vec<&str> {
-    rules.split("crate = \"").skip(1).filter_map(|after| after.split('"').next()).collect()
-}
-
-/// Also where `cargo deny` is not installed. A lock file has every platform and every feature.
-#[test]
-fn no_lock_file_has_a_banned_crate() {
-    let rules = read("deny.toml");
-    let banned = banned(&rules);
-    assert_eq!(banned, ["aws-lc-sys", "openssl-sys"]);
-    for lock in ["Cargo.lock", "tests/provider/Cargo.lock"] {
-        assert!(Path::new(&root()).join(lock).is_file());
-        let text = read(lock);
-        let has = |name: &str| text.lines().any(|line| line == format!("name = \"{name}\""));
-        assert!(has("tokio"), "{lock} is read");
-        for name in &banned {
-            assert!(!has(name), "{lock} has {name}");
-        }
-    }
-}

@@ -283,7 +283,7 @@ impl Estate {
             let (status, body) = (response.status(), response.bytes().await.unwrap());
             assert_eq!(status, 200, "{path}: {}", String::from_utf8_lossy(&body));
             if let Some(digest) = recorded.get("sha256") {
-                let actual = hex::encode(ring::digest::digest(&ring::digest::SHA256, &body));
+                let actual = hex::encode(aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &body));
                 compare(path, digest, &json!(actual), &mut differences);
             } else {
                 let mut documents = [recorded["json"].clone(), serde_json::from_slice(&body).unwrap()];

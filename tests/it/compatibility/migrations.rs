@@ -1,7 +1,7 @@
 //! A database never applies a migration twice, so an edit to a released one would reach only new installations.
 
+use aws_lc_rs::digest::{SHA256, digest};
 use plumbline_core::platform::db::MIGRATIONS;
-use ring::digest::{SHA256, digest};
 
 use super::{RELEASES, read_fixture};
 

@@ -19,7 +19,7 @@ struct Browser {
 
 impl Browser {
     fn new() -> Self {
-        let http = plumbline_http::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().build();
+        let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().build();
         Self { http: http.expect("a client"), secrets: Vec::new() }
     }
 

@@ -71,7 +71,7 @@ async fn only_the_apply_of_a_new_stack_creates_its_terraform_workspace() {
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let bucket = async |method: http::Method, key: &str| {
         let authorization = "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
-        let client = plumbline_http::builder().no_proxy().build().unwrap();
+        let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let request =
             client.request(method, format!("{url}/states{key}")).header("Authorization", authorization);
         request.send().await.unwrap().text().await.unwrap()

@@ -52,7 +52,7 @@ fn environment(signs: &Path) -> BTreeMap<String, String> {
 }
 
 async fn request(url: &str, password: &str) -> reqwest::Result<reqwest::Response> {
-    plumbline_http::builder().no_proxy().build()?.get(url).header("authorization", password).send().await
+    reqwest::Client::builder().no_proxy().build()?.get(url).header("authorization", password).send().await
 }
 
 #[tokio::test]

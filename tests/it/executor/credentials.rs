@@ -279,7 +279,7 @@ async fn metadata_service(url: String, authorization: String) -> String {
             ("PUT", "/latest/api/token") => Ok("session".to_owned()),
             ("GET", "/") if has_session => Ok("executor".to_owned()),
             ("GET", "/executor") if has_session => {
-                let request = plumbline_http::builder()
+                let request = reqwest::Client::builder()
                     .build()
                     .unwrap()
                     .get(&url)

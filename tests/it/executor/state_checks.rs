@@ -49,7 +49,7 @@ fn listing<'k>(keys: impl Iterator<Item = &'k str>) -> Response {
 
 /// S3 in all regions. s3s verifies each signature, but has no regions, and its files cannot have every key as their name.
 async fn s3(verifier: String, uri: Uri, headers: HeaderMap) -> Response {
-    let client = plumbline_http::builder().no_proxy().build().unwrap();
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
     let verified = client.get(format!("{verifier}{uri}")).headers(headers.clone()).send().await.unwrap();
     if verified.status() == StatusCode::FORBIDDEN {
         return (StatusCode::FORBIDDEN, verified.text().await.unwrap()).into_response();

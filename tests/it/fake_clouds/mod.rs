@@ -96,7 +96,6 @@ pub struct FakeClouds {
 
 impl FakeClouds {
     pub async fn start() -> Self {
-        plumbline_http::install_tls_provider();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let fake = Self { url, clouds: Arc::default(), hanging: watch::Sender::new(0) };

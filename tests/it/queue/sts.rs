@@ -93,7 +93,7 @@ async fn a_signature_over_fewer_headers_is_refused_although_sts_would_take_it() 
     assert!(!authorization.contains("x-plumbline-ticket"), "{authorization}");
     let date = at.format("%Y%m%dT%H%M%SZ").to_string();
     let security_token = principal.keys.session_token().unwrap().to_owned();
-    let answer = plumbline_http::builder()
+    let answer = reqwest::Client::builder()
         .no_proxy()
         .build()
         .unwrap()
@@ -202,7 +202,7 @@ fn element(xml: &str, name: &str) -> String {
 #[tokio::test]
 async fn moto_names_the_session_of_an_assumed_role() {
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
-    let http = plumbline_http::builder().no_proxy().build().unwrap();
+    let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let assume = "Action=AssumeRole&Version=2011-06-15&RoleSessionName=0123456789abcdef\
                   &RoleArn=arn:aws:iam::123456789012:role/executor";
     let credential = format!("AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/sts/aws4_request");

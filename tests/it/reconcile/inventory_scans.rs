@@ -145,7 +145,7 @@ async fn a_view_arn_is_validated_and_audited_and_chooses_the_source() {
 #[tokio::test]
 async fn moto_lists_tagged_resources_over_several_pages() {
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
-    let http = plumbline_http::builder().no_proxy().build().unwrap();
+    let http = reqwest::Client::builder().no_proxy().build().unwrap();
     // moto reads the region and service from the credential, and verifies nothing.
     let authorization = format!(
         "AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/logs/aws4_request, SignedHeaders=host, Signature=0"

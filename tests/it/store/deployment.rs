@@ -37,7 +37,7 @@ impl Installation {
         let (moto, aws_url) = ServerProcess::moto().await?;
         let scratch = tempfile::Builder::new().prefix("plumbline-test-").tempdir().unwrap();
         let cluster = empty_database(scratch.path()).await;
-        let http = plumbline_http::builder().no_proxy().build().unwrap();
+        let http = reqwest::Client::builder().no_proxy().build().unwrap();
         let installation = Self { cluster, aws_url, http, _moto: moto, scratch };
         for name in names {
             installation.aws("CreateSecret", json!({ "Name": name })).await;

@@ -192,7 +192,6 @@ async fn a_state_of_120_megabytes_is_compared_rolled_back_and_indexed_in_80_mega
         UPDATE tfstates SET head_version_id = $3, head_serial = $4, head_size_bytes = $5, head_key = $6,
             head_resource_count = NULL
         WHERE workspace_id = $2";
-    plumbline_http::install_tls_provider();
     let scratch = tempfile::tempdir().unwrap();
     std::fs::create_dir(scratch.path().join("plumbline")).unwrap();
     let store_url = object_stores::s3::serve_s3s(scratch.path().to_owned()).await;

@@ -130,7 +130,7 @@ async fn plan(server: &Server, shell: &Shell<'_>, home: &Path) -> anyhow::Result
 impl Gateway {
     /// Returns its URL.
     async fn serve(self: Arc<Self>, aws: String) -> anyhow::Result<String> {
-        let http = plumbline_http::builder().build()?;
+        let http = reqwest::Client::builder().build()?;
         let forward = async move |headers: HeaderMap, body: Bytes| {
             self.requests.fetch_add(1, Ordering::SeqCst);
             if let Some(limit) = self.limit.lock().await.as_mut() {

@@ -40,7 +40,7 @@ async fn measure_rounds(rounds: usize) -> anyhow::Result<f64> {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
     let address = format!("http://{}", listener.local_addr()?);
     let server = tokio::spawn(axum::serve(listener, axum::Router::new().fallback(respond)).into_future());
-    let (http, mut times) = (plumbline_http::builder().build()?, Vec::new());
+    let (http, mut times) = (reqwest::Client::builder().build()?, Vec::new());
     for _ in 0..rounds {
         let before = ThreadTimes::of(&pids)?;
         for _ in 0..REQUESTS {

@@ -111,7 +111,7 @@ impl Server {
     ) -> anyhow::Result<Self> {
         let (child, facts, _) = launch(program, scratch.path(), more, environment).await?;
         let password = std::fs::read_to_string(&facts.password_file)?;
-        let http = plumbline_http::builder().timeout(PATIENCE).pool_max_idle_per_host(64).build()?;
+        let http = reqwest::Client::builder().timeout(PATIENCE).pool_max_idle_per_host(64).build()?;
         let sign_in = json!({ "email": facts.admin_email, "password": password.trim() });
         let answer = http.post(format!("{}/api/v1/auth/token", facts.url)).json(&sign_in).send().await?;
         let body: Value = answer.error_for_status()?.json().await?;

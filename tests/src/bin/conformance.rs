@@ -87,7 +87,7 @@ struct Plumbline {
 
 impl Plumbline {
     fn new(url: &str, login: (String, String), methods: Methods) -> anyhow::Result<Self> {
-        let http = plumbline_http::builder().build()?;
+        let http = reqwest::Client::builder().build()?;
         Ok(Self { url: url.trim_end_matches('/').to_owned(), login, methods, http })
     }
 }

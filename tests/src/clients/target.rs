@@ -159,5 +159,5 @@ pub(super) fn client_without_redirects() -> anyhow::Result<reqwest::Client> {
 }
 
 fn builder() -> reqwest::ClientBuilder {
-    plumbline_http::builder().no_proxy()
+    reqwest::Client::builder().no_proxy()
 }

@@ -71,7 +71,6 @@ pub struct FakeSts {
 
 impl FakeSts {
     pub async fn start() -> Self {
-        plumbline_http::install_tls_provider();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let fake = Self { url, service: Arc::default(), gate: Arc::new(Semaphore::new(1)) };

@@ -5,6 +5,7 @@ mod flow;
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use aws_lc_rs::rsa::PublicKeyComponents;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
@@ -13,7 +14,6 @@ use axum::{Json, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
-use ring::rsa::PublicKeyComponents;
 use serde_json::{Value, json};
 
 use flow::Flow;

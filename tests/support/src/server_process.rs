@@ -28,7 +28,6 @@ impl ServerProcess {
     }
 
     async fn start_with(variable: &str, arguments: &str, paths: &[(&str, &Path)]) -> Option<(Self, String)> {
-        plumbline_http::install_tls_provider();
         let Ok(program) = std::env::var(variable) else {
             eprintln!("SKIP: {variable} is not set");
             return None;

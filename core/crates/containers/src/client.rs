@@ -25,7 +25,7 @@ impl Response {
 
 /// A client that trusts only `roots`. It ignores proxy variables, which are meant for traffic that leaves the cluster.
 pub(crate) fn builder(roots: Vec<Certificate>) -> ClientBuilder {
-    plumbline_http::builder()
+    reqwest::Client::builder()
         .tls_certs_only(roots)
         .no_proxy()
         .redirect(reqwest::redirect::Policy::none())

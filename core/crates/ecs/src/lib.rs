@@ -47,7 +47,7 @@ pub struct EcsLauncher {
     profiles: BTreeMap<String, Profile>,
 }
 
-/// The lean client: rustls with ring, and no call without an end. Credentials and region come from the environment
+/// The lean client: rustls, and no call without an end. Credentials and region come from the environment
 /// unless they are set.
 pub fn config_loader() -> ConfigLoader {
     let http = plumbline_http::aws::client();

@@ -3,23 +3,21 @@
 use std::sync::{Arc, LazyLock};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 use rustls_platform_verifier::Verifier;
 
-use crate::tls_provider;
-
 pub(crate) fn config() -> ClientConfig {
-    ClientConfig::builder_with_provider(tls_provider())
-        .with_safe_default_protocol_versions()
-        .expect("ring supports the default versions")
+    ClientConfig::builder()
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(LazyVerifier))
         .with_no_client_auth()
 }
 
 fn verifier() -> Result<&'static Verifier, Error> {
-    static VERIFIER: LazyLock<Result<Verifier, Error>> = LazyLock::new(|| Verifier::new(tls_provider()));
+    static VERIFIER: LazyLock<Result<Verifier, Error>> =
+        LazyLock::new(|| Verifier::new(default_provider().into()));
     VERIFIER.as_ref().map_err(Clone::clone)
 }
 
@@ -57,6 +55,6 @@ impl ServerCertVerifier for LazyVerifier {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        tls_provider().signature_verification_algorithms.supported_schemes()
+        default_provider().signature_verification_algorithms.supported_schemes()
     }
 }

@@ -9,12 +9,10 @@ mod environment;
 mod lazy_roots;
 
 use std::error::Error;
-use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
-use rustls::crypto::CryptoProvider;
 
 #[doc(hidden)]
 pub use self::environment::{
@@ -25,35 +23,11 @@ pub use self::environment::{
 #[doc(hidden)]
 pub const SERVER_URL_HEADER: &str = "plumbline-server-url";
 
-/// Internal. Makes ring the default rustls provider, unless the process already has one. Only code that creates a TLS
-/// client or server without [`builder`] needs to call this.
-#[doc(hidden)]
-pub fn install_tls_provider() {
-    let _ = CryptoProvider::install_default(Arc::unwrap_or_clone(tls_provider()));
-}
-
-/// Internal. The cryptography of every TLS client and server.
-#[doc(hidden)]
-#[expect(
-    deprecated,
-    reason = "ring has no post-quantum key exchange, but other crates need it, and there is one TLS stack"
-)]
-pub fn tls_provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
-}
-
-/// Internal. A client builder with reqwest's defaults. Unlike reqwest's own, it does not panic for lack of a TLS provider.
-#[doc(hidden)]
-pub fn builder() -> ClientBuilder {
-    install_tls_provider();
-    Client::builder()
-}
-
 /// Internal. A builder for short-lived programs. Reading the system's root certificates takes about 15 ms, so its clients
 /// share them, and read them only when they first use TLS. The builder's own TLS settings have no effect.
 #[doc(hidden)]
 pub fn lazy_builder() -> ClientBuilder {
-    builder().tls_backend_preconfigured(lazy_roots::config())
+    Client::builder().tls_backend_preconfigured(lazy_roots::config())
 }
 
 /// Internal. A builder for hosts that tenants choose. It follows no redirect, so the client reaches only the addresses
@@ -61,7 +35,8 @@ pub fn lazy_builder() -> ClientBuilder {
 #[doc(hidden)]
 pub fn pinned_builder(url: &Url, timeout: Duration) -> ClientBuilder {
     let user_agent = concat!("plumbline/", env!("CARGO_PKG_VERSION"));
-    let builder = builder().redirect(Policy::none()).no_proxy().timeout(timeout).user_agent(user_agent);
+    let builder =
+        Client::builder().redirect(Policy::none()).no_proxy().timeout(timeout).user_agent(user_agent);
     match proxy_for(url).and_then(|proxy| Proxy::all(proxy).ok()) {
         Some(proxy) => builder.proxy(proxy),
         // Reading the system's root certificates costs more than a request.

@@ -52,12 +52,12 @@ pub struct Function {
     name: String,
 }
 
-/// The lean client: rustls with ring. Credentials, region and endpoint come from the environment unless they are set.
+/// The lean client: rustls. Credentials, region and endpoint come from the environment unless they are set.
 pub fn config_loader() -> ConfigLoader {
     let pool = ConnectionPool::builder()
         .tcp_keepalive(KEEPALIVE)
         .proxy_config(plumbline_http::aws::proxy())
-        .tls_provider(tls::Provider::Rustls(CryptoMode::Ring))
+        .tls_provider(tls::Provider::Rustls(CryptoMode::AwsLc))
         .build_https()
         .expect("the default pool settings are valid");
     let http = Client::new(&pool).expect("a pool without partitions has the anonymous one");

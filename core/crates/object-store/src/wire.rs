@@ -142,7 +142,6 @@ pub(crate) struct Telling;
 
 impl HttpConnector for Telling {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
-        plumbline_http::install_tls_provider();
         Ok(HttpClient::new(Teller(ReqwestConnector::default().connect(options)?)))
     }
 }

@@ -20,7 +20,7 @@ pub struct SqsWaker {
     queue_url: String,
 }
 
-/// The lean client: rustls with ring. Credentials, region and endpoint come from the environment unless they are set.
+/// The lean client: rustls. Credentials, region and endpoint come from the environment unless they are set.
 pub fn config_loader() -> ConfigLoader {
     let http = plumbline_http::aws::client();
     aws_config::defaults(BehaviorVersion::latest()).http_client(http)

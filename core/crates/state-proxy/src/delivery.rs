@@ -338,7 +338,7 @@ mod tests {
     }
 
     fn delivery(directory: &Path) -> Delivery {
-        let http = plumbline_http::builder().build().expect("a client");
+        let http = reqwest::Client::builder().build().expect("a client");
         Delivery::start(Arc::new(Nobody(http)), directory)
     }
 

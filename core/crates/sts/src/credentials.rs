@@ -71,7 +71,7 @@ impl TaskRole {
     /// Reads the credentials, once.
     pub async fn credentials(&self) -> Result<Credentials, CredentialsError> {
         let failed = |error: reqwest::Error| CredentialsError(error.without_url().to_string());
-        let http = plumbline_http::builder()
+        let http = reqwest::Client::builder()
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)

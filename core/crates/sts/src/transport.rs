@@ -32,7 +32,7 @@ impl Endpoint {
         if base.scheme() != "https" && !(base.scheme() == "http" && is_local) {
             return Err(EndpointError("must start with https://".into()));
         }
-        let mut http = plumbline_http::builder()
+        let mut http = reqwest::Client::builder()
             .redirect(reqwest::redirect::Policy::none())
             .timeout(timeout)
             .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")));

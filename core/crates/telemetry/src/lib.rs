@@ -59,7 +59,6 @@ fn is_harmless(line: &tracing::Metadata<'_>) -> bool {
 }
 
 fn provider(service: &str) -> Result<SdkTracerProvider, ExporterBuildError> {
-    plumbline_http::install_tls_provider();
     let exporter = SpanExporter::builder().with_http().with_timeout(EXPORT_PATIENCE).build()?;
     let resource = Resource::builder().with_service_name(service.to_owned()).build();
     Ok(SdkTracerProvider::builder().with_resource(resource).with_batch_exporter(exporter).build())

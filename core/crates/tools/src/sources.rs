@@ -232,7 +232,7 @@ fn pythons_on_path(versions: &[&str]) -> Vec<PathBuf> {
 
 async fn fetch(url: &str) -> anyhow::Result<Vec<u8>> {
     let client =
-        plumbline_http::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT).build()?;
+        reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT).build()?;
     let response = client.get(url).send().await.and_then(reqwest::Response::error_for_status);
     let mut response = response.map_err(reqwest::Error::without_url)?;
     let bytes = plumbline_http::read_body(&mut response, DOWNLOAD_BYTES_MAX).await;

@@ -1,9 +1,9 @@
 //! Public keys that checkpoints are checked with, and what their signatures mean. The same code runs in the service and in
 //! an offline verifier.
 
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1, ED25519, UnparsedPublicKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use ring::signature::{ECDSA_P256_SHA256_ASN1, ED25519, UnparsedPublicKey};
 
 use super::checkpoint_walk::Signed;
 use super::views::{CheckpointBody, SignatureAlgorithm, SignedCheckpoint};

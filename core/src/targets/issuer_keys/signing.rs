@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use aws_lc_rs::rsa::PublicKeyComponents;
+use aws_lc_rs::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use getrandom::SysRng;
-use ring::rsa::PublicKeyComponents;
-use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use rsa::PrivateKey;
 use rsa::pkcs8::EncodePrivateKey as _;
 use serde::Serialize;
@@ -183,7 +183,7 @@ impl TokenSigner for LocalTokenSigner {
     async fn sign(&self, message: &[u8]) -> Result<Vec<u8>, SignerError> {
         let mut signature = vec![0; self.pair.public().modulus_len()];
         self.pair
-            .sign(&RSA_PKCS1_SHA256, &ring::rand::SystemRandom::new(), message, &mut signature)
+            .sign(&RSA_PKCS1_SHA256, &aws_lc_rs::rand::SystemRandom::new(), message, &mut signature)
             .map_err(|_| SignerError::Refused("RSA signing failed".into()))?;
         Ok(signature)
     }

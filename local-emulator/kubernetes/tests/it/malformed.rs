@@ -75,7 +75,7 @@ async fn malformed_requests_are_refused_with_a_status_and_never_break_the_server
     let mut lines = BufReader::new(proxy.stdout.take().unwrap()).lines();
     let line = lines.next_line().await.unwrap().expect("the proxy says where it listens");
     let address = line.rsplit(' ').next().unwrap().to_owned();
-    let client = plumbline_http::builder().build().unwrap();
+    let client = reqwest::Client::builder().build().unwrap();
     let mut refused = 0;
     for path in PATHS {
         let url = format!("http://{address}{}", path.replace("NS", &cluster.namespace));

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use aws_lc_rs::hmac;
 use http::StatusCode;
 use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::ports::reserved_port;
 use plumbline_test_support::receiver::{Posted, Receiver, Reply};
-use ring::hmac;
 use serde_json::json;
 
 use super::{Office, SIGNING};

@@ -82,7 +82,7 @@ fn vendors() -> Vec<Value> {
 
 /// Submits the provider's login and consent forms. Returns the path and query of the callback.
 async fn authorize(mut url: Url, account: &str) -> String {
-    let http = plumbline_http::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+    let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
     let login = format!("prompt=login&login={account}");
     let mut cookies: BTreeMap<String, String> = BTreeMap::new();
     for form in [None, Some(login.as_str()), None, Some("prompt=consent"), None] {

@@ -38,7 +38,7 @@ async fn send(world: &WorkspaceFixture, client: Client, method: &str, url: &str,
         let request = request.header(header::AUTHORIZATION, format!("Bearer {}", world.token));
         return read(world.plane.send(request.body(Body::from(body)).unwrap()).await).await;
     }
-    let request = plumbline_http::builder().build().unwrap().request(method.parse().unwrap(), url);
+    let request = reqwest::Client::builder().build().unwrap().request(method.parse().unwrap(), url);
     let response = request.bearer_auth(&world.token).body(body).send().await.unwrap();
     (response.status(), response.headers().clone(), response.text().await.unwrap().into())
 }

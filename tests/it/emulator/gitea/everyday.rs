@@ -208,7 +208,7 @@ impl Flow<'_> {
     async fn call(&self, gitea: &Gitea, method: Method, path: &str, body: &Value) -> u16 {
         let url =
             self.repository.url().replace("/acme/infra.git", &format!("/api/v1/repos/acme/infra/{path}"));
-        let client = plumbline_http::builder().no_proxy().tls_certs_only([]).build().unwrap();
+        let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         client
             .request(method, url)
             .bearer_auth(gitea.token(ALICE).await)

@@ -1,10 +1,10 @@
 //! Tests of the fakes themselves: their Git server and their webhook deliveries.
 
+use aws_lc_rs::hmac;
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_test_support::forges::hosted::{Hosted, TOKEN};
 use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict, text};
 use plumbline_test_support::git::try_git;
-use ring::hmac;
 use serde_json::{Value, json};
 
 /// Causes every kind of webhook event.

@@ -90,8 +90,8 @@ fn is_signed(uri: &Uri) -> Option<bool> {
     fields.extend([value("sv"), value("sr")]);
     // No snapshot, no encryption scope, no headers.
     fields.extend([const { String::new() }; 7]);
-    let key = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, DELEGATION_KEY);
-    let is_ours = ring::hmac::verify(&key, fields.join("\n").as_bytes(), &signature).is_ok();
+    let key = aws_lc_rs::hmac::Key::new(aws_lc_rs::hmac::HMAC_SHA256, DELEGATION_KEY);
+    let is_ours = aws_lc_rs::hmac::verify(&key, fields.join("\n").as_bytes(), &signature).is_ok();
     let time = |name: &str| DateTime::parse_from_rfc3339(&value(name)).ok();
     let (from, to) = (time("st")?, time("se")?);
     Some(is_ours && value("sp") == "r" && from <= Utc::now() && Utc::now() < to)

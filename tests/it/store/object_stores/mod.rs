@@ -19,7 +19,6 @@ const AZURITE_URL: &str = "PLUMBLINE_TEST_AZURITE_URL";
 /// The stores under test: a directory and in-process servers for S3, Azure and Google, or else the third-party emulators.
 pub async fn all() -> Vec<Store> {
     if let (Ok(moto), Ok(azurite)) = (std::env::var(MOTO_URL), std::env::var(AZURITE_URL)) {
-        plumbline_http::install_tls_provider();
         let bucket = format!("test-{}", uuid::Uuid::new_v4().simple());
         return vec![s3::moto(&moto, &bucket).await, azure::azurite(&azurite, &bucket).await];
     }

@@ -38,7 +38,6 @@ struct Cloud {
 
 impl Cloud {
     async fn start() -> Self {
-        plumbline_http::install_tls_provider();
         let root = tempfile::tempdir().unwrap();
         let url = object_stores::s3::serve_s3s_to(root.path().to_owned(), KEY, SECRET).await;
         Self { root, url }

@@ -120,7 +120,6 @@ async fn a_large_body_is_copied_to_the_accounts_bucket_and_does_not_stay_where_i
 /// The function's own program, over stores that are one server for both.
 #[tokio::test]
 async fn a_state_of_120_megabytes_is_copied_in_80_megabytes() {
-    plumbline_http::install_tls_provider();
     let scratch = tempfile::tempdir().unwrap();
     for bucket in ["plumbline", "states-one"] {
         std::fs::create_dir(scratch.path().join(bucket)).unwrap();

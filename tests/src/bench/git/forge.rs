@@ -37,7 +37,7 @@ impl Forge {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let origin = format!("http://{}", listener.local_addr()?);
         let git_origin = std::mem::replace(&mut repository.origin, origin);
-        let http = plumbline_http::builder().build()?;
+        let http = reqwest::Client::builder().build()?;
         let shared = Arc::new(Shared { pulls: Mutex::default(), git_origin, http });
         let object = || async { Json(json!({ "id": 1, "full_name": NAME, "private": true })) };
         let list = || async { Json(json!([])) };

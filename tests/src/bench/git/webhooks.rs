@@ -1,11 +1,11 @@
 //! Connects a repository, and sends its push deliveries in GitHub's format.
 
 use anyhow::ensure;
+use aws_lc_rs::hmac;
 use bytes::Bytes;
 use plumbline_core::formats::forges::repository_key;
 use plumbline_core::formats::repositories::{LocalRepos, RepoUrl};
 use plumbline_core::platform::db::Query as _;
-use ring::hmac;
 use serde_json::{Value, json};
 
 use super::repository::{MODULE_FILE, NAME, Repository};

@@ -87,7 +87,7 @@ pub async fn token_of(executor: &FakeExecutor<'_>) -> String {
 
 /// The documents of an issuer, as a cloud fetches them.
 pub async fn fetch(url: &str) -> Value {
-    let answer = plumbline_http::builder().no_proxy().build().unwrap().get(url).send().await.unwrap();
+    let answer = reqwest::Client::builder().no_proxy().build().unwrap().get(url).send().await.unwrap();
     assert_eq!(answer.status(), 200, "{url}");
     answer.json().await.unwrap()
 }

@@ -56,7 +56,7 @@ pub(super) async fn judge(form: &BTreeMap<String, String>) -> Result<Value, Refu
 
 async fn fetch(url: &str) -> Result<Value, Refused> {
     let away = |error: reqwest::Error| ("IDPCommunicationError", error.to_string());
-    let http = plumbline_http::builder().no_proxy().build().map_err(away)?;
+    let http = reqwest::Client::builder().no_proxy().build().map_err(away)?;
     http.get(url).send().await.map_err(away)?.json().await.map_err(away)
 }
 

@@ -170,5 +170,5 @@ pub fn items(value: &serde_json::Value) -> &[serde_json::Value] {
 
 fn http_client() -> reqwest::Client {
     // These clients speak plain HTTP, and loading the system's certificates is slow.
-    plumbline_http::builder().no_proxy().tls_certs_only([]).build().unwrap()
+    reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap()
 }

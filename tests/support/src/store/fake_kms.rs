@@ -63,7 +63,6 @@ impl FakeKms {
     }
 
     async fn start_with(number: u8, count: usize) -> Self {
-        plumbline_http::install_tls_provider();
         let key = SigningKey::from_slice(&[number; 32]).unwrap();
         let rsa = (0..count).map(|_| rsa_key()).collect();
         let inner = Arc::new(Inner { key, rsa, canned: Mutex::default(), asked: Mutex::default() });
@@ -197,7 +196,7 @@ pub async fn moto_key(url: &str, spec: &str) -> String {
         "AWS4-HMAC-SHA256 Credential=x/20260101/{REGION}/kms/aws4_request, SignedHeaders=host, Signature=0"
     );
     let body = json!({ "KeySpec": spec, "KeyUsage": "SIGN_VERIFY" });
-    let made = plumbline_http::builder().no_proxy().build().unwrap().post(url);
+    let made = reqwest::Client::builder().no_proxy().build().unwrap().post(url);
     let made = made
         .header("x-amz-target", "TrentService.CreateKey")
         .header("content-type", "application/x-amz-json-1.1")

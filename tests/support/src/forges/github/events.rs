@@ -1,7 +1,7 @@
 //! GitHub's webhook deliveries.
 
+use aws_lc_rs::hmac;
 use plumbline_core::targets::forges::Account;
-use ring::hmac;
 use serde_json::{Value, json};
 
 use super::objects::{self, identity, owner, time};

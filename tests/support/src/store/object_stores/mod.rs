@@ -61,7 +61,6 @@ impl Store {
         prefix: Option<&str>,
         open: Open,
     ) -> Self {
-        plumbline_http::install_tls_provider();
         let proxy = LossyProxy::start(url).await;
         let remote = Remote {
             elsewhere: open(url, bucket, Some("elsewhere"), true),
@@ -114,7 +113,6 @@ impl Store {
 
 /// A directory; its signed URLs are served as the port's users are told to.
 pub async fn directory() -> Store {
-    plumbline_http::install_tls_provider();
     let scratch = tempfile::tempdir().unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let base_url = format!("http://{}/blobs", listener.local_addr().unwrap());
