@@ -33,9 +33,5 @@ pub mod provisioning;
 
 pub mod orchestration;
 
-mod compat;
-
-#[doc(hidden)]
-pub use compat::*;
 #[cfg(feature = "store")]
 pub use platform::deps::{Deps, Endpoints};

@@ -1,6 +1,5 @@
 //! Fleet-wide drift checks. A check never holds its workspace, so no other run waits for it.
 
-pub use super::released::start_due;
 use super::reports::{self, Stale};
 use super::store;
 use crate::Deps;

@@ -19,8 +19,6 @@ pub mod assessments;
 #[cfg(feature = "store")]
 pub mod checks;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub(crate) mod reports;
 #[cfg(feature = "store")]
 pub mod service;

@@ -5,7 +5,6 @@ use std::time::Duration;
 use serde_json::json;
 use uuid::Uuid;
 
-pub use super::released::{request_checks, summary};
 use super::{DriftFleetCounts, DriftReport, DriftSummary, RequestedScan, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunError};

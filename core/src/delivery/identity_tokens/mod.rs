@@ -1,7 +1,5 @@
 //! Identity tokens for attempts of runs, inventory scans and catalog instances: their claims, and who gets one.
 
-mod released;
-
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
@@ -9,7 +7,6 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub use self::released::issue;
 use crate::Deps;
 use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;

@@ -8,8 +8,6 @@
 pub mod messages;
 mod model;
 pub(crate) mod redaction;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -5,7 +5,6 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::messages::{Message, mail, slack, teams, webhook};
-pub use super::released::open;
 use super::{Channel, Encryption, Errand, encryption_at, rules, store};
 use crate::Deps;
 use crate::formats::notices::Notices;

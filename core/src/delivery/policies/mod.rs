@@ -14,8 +14,6 @@ mod error;
 #[cfg(feature = "store")]
 mod inputs;
 mod model;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 use super::model::{
     NewPolicy, Policy, PolicyChange, PolicySource, PolicyVersion, PolicyVersionSource, PolicyWithSource,
 };
-pub use super::released::list;
 use super::store::{self, NewVersion};
 use super::{CheckStatus, PolicyError, rules, tasks};
 use crate::Deps;

@@ -12,8 +12,6 @@ mod rules;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -3,7 +3,6 @@
 use serde::Serialize;
 use serde_json::json;
 
-pub use super::released::promote;
 use super::rules::{self, Ambiguous, Candidates};
 use super::{Chain, NewPromotion, Promotion, PromotionError, PromotionFailure, counterparts, store};
 use crate::Deps;

@@ -19,8 +19,6 @@ pub(crate) mod moves;
 #[cfg(feature = "store")]
 pub(crate) mod push_runs;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub(crate) mod requests;
 #[cfg(feature = "store")]
 pub mod service;
@@ -39,7 +37,5 @@ pub use model::{
     ApplyMode, ConnectRepository, ConnectedRepository, Delivery, DeliveryVerdict, Repository,
     RepositoryChange, WorkspaceGit, WorkspaceGitChange,
 };
-#[cfg(feature = "store")]
-pub use released::{observation, sync};
 #[cfg(feature = "store")]
 pub(crate) use store::{deliveries, tracked};

@@ -5,7 +5,6 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::automation::{self, ConnectedView, RepositoryEdit, RepositoryView};
-pub use super::released::{connect, update};
 use super::{
     ConnectRepository, Delivery, Repository, RepositoryError, deliveries, requests, settings, store, tracked,
 };

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use serde_json::json;
 
-pub use super::released::update_settings as update;
 use super::tracked::{self, Tracked};
 use super::{RepositoryError, WorkspaceGit, WorkspaceGitChange, dependencies, requests};
 use crate::Deps;

@@ -25,8 +25,6 @@ mod comment;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

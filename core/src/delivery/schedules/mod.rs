@@ -9,7 +9,9 @@
 mod error;
 #[doc(hidden)]
 pub mod model;
-mod released;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod service;
 #[cfg(feature = "store")]
 mod store;
 #[cfg(feature = "store")]
@@ -19,9 +21,6 @@ mod sweeps_store;
 #[cfg(test)]
 mod tests;
 mod timing;
-#[cfg(feature = "store")]
-#[doc(hidden)]
-pub mod use_cases;
 #[doc(hidden)]
 pub mod warnings;
 
@@ -29,7 +28,4 @@ pub mod warnings;
 pub use error::ScheduleError;
 #[doc(inline)]
 pub use model::LastTime;
-pub use released::model::{NewSchedule, Schedule, ScheduleChange, ScheduledCommand};
-#[cfg(feature = "store")]
-pub use released::service;
 pub use timing::Timing;

@@ -6,7 +6,6 @@
 
 mod model;
 pub mod payloads;
-mod released;
 pub mod signatures;
 
 #[cfg(feature = "store")]

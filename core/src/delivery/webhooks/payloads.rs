@@ -7,7 +7,6 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
-pub use super::released::read;
 use super::{Hint, MalformedPayload, Payload, Push, RawDelivery};
 use crate::formats::forges::{ForgeKind, may_be_command, repository_key};
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, is_commit_id};

@@ -13,8 +13,6 @@ mod error;
 mod model;
 #[cfg(feature = "store")]
 pub(crate) mod rechecks;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -5,7 +5,6 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 
 use super::model::{ApiKeyView, KeyOfRule, MintedKey, NewApiKey, Rotation, RuleKey, Standing};
-pub use super::released::create;
 use super::store::{self, Secret};
 use super::{ApiKeyError, rules};
 use crate::Deps;

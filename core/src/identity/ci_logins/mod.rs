@@ -8,8 +8,6 @@
 
 mod error;
 mod model;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -6,7 +6,6 @@ use jsonwebtoken::jwk::JwkSet;
 use serde_json::{Value, json};
 
 use super::model::{CiClaims, CiKey, CiLogin, NewTrustRule, TrustRuleView};
-pub use super::released::create;
 use super::store::{self, Issuer};
 use super::tokens::{self, Presented};
 use super::{CiLoginError, rules};

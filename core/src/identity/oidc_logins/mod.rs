@@ -8,8 +8,6 @@
 
 mod claims;
 mod error;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

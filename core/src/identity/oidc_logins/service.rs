@@ -6,8 +6,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::json;
 
-#[expect(deprecated, reason = "a released path")]
-pub use super::released::admit;
 use super::rules::CODE_AGE;
 use super::settings::Provider;
 use super::store::{self, NewCode};

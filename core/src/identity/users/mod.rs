@@ -20,8 +20,6 @@ pub mod passwords;
 pub mod provided;
 #[cfg(feature = "store")]
 mod provided_store;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::provided_store::{self as rows, Known, Mapped};
-pub use super::released::admit;
 use super::rules::{self, Power};
 use super::service::{MembershipChange, entry, membership_entry};
 use super::store;

@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use super::model::{Me, UserFilter, UserView};
-pub use super::released::list;
 use super::rules::{Administrator, Power, Reach};
 use super::store::{InsertUser, Selection, StoredUser};
 use super::{UserError, passwords, rules, store};

@@ -29,8 +29,6 @@ pub mod profiles;
 #[cfg(feature = "store")]
 pub mod readers;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod reports;
 mod rules;

@@ -5,7 +5,6 @@ use std::time::Duration;
 use serde_json::json;
 use subtle::ConstantTimeEq;
 
-pub use super::released::trade;
 use super::service::{derive, hash};
 use super::store::{self, Ticket};
 use super::{ExecutorError, extras, identity, readers};

@@ -2,7 +2,6 @@
 //! parallelism.
 
 mod failures;
-mod released;
 mod store;
 
 use std::future::Future;
@@ -15,7 +14,6 @@ use self::failures::RETRY_LATER;
 #[doc(hidden)]
 pub use self::failures::count_failures;
 pub(crate) use self::failures::{Failures, RETRY_SOON};
-pub use self::released::run_all;
 pub(crate) use self::store::{Failure, oldest_failures};
 use crate::Deps;
 use crate::delivery::{modules, policies, pull_requests, repositories, runs, schedules};

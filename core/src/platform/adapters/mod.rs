@@ -4,7 +4,6 @@ mod directory_store;
 mod git;
 mod local_launcher;
 mod local_work;
-mod released;
 mod wakers;
 pub mod web;
 

@@ -15,7 +15,6 @@ use reqwest::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
 use reqwest::{ClientBuilder, Method, StatusCode};
 use url::Url;
 
-pub use super::released::get;
 use crate::Deps;
 use crate::formats::repositories::PrivateNetworks;
 use crate::platform::secrets::SecretText;

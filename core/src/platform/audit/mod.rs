@@ -25,8 +25,6 @@ mod model;
 mod position;
 #[cfg(feature = "store")]
 mod redaction;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -17,7 +17,6 @@ use crate::platform::teams::managers;
 pub use super::checkpoints::checkpoint;
 pub use super::export::{chains, export};
 pub(crate) use super::losses::unacknowledged_losses;
-pub use super::released::{list, verify};
 #[doc(hidden)]
 pub use super::verification::verify_page;
 

@@ -27,8 +27,6 @@ pub mod operators;
 pub mod pools;
 #[cfg(feature = "store")]
 mod pools_store;
-#[cfg(feature = "store")]
-mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

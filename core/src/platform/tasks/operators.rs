@@ -1,6 +1,5 @@
 //! What operators may do with the queue: look, and try a dead letter once more.
 
-pub use super::released::{get, list, replay};
 use super::store::{self, TaskFilter};
 use super::{Job, TaskClass, TaskDetail, TaskError, TaskStatus, enqueue_store};
 use crate::Deps;

@@ -22,8 +22,6 @@ mod plan;
 #[cfg(feature = "store")]
 mod plan_store;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 mod resolution;
 mod rules;
 #[cfg(feature = "store")]

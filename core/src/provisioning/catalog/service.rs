@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::plan::Plan;
-pub use super::released::{apply, compare};
 use super::store::{self, Sizes, StoredService};
 use super::{
     Catalog, CatalogChange, CatalogError, CatalogFile, CatalogPlan, CatalogVersion, Extras, InstanceEffect,

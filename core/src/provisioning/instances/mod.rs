@@ -81,8 +81,6 @@ pub mod outputs;
 #[cfg(feature = "store")]
 mod outputs_store;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub mod releases;
 #[cfg(feature = "store")]
 pub mod rollouts;

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
 
-pub use super::released::record;
 use super::sweeps::Moved;
 use super::{InstanceError, InstanceStatus, health, health_store, store, sweeps_store, volumes};
 use crate::Deps;

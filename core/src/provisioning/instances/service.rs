@@ -11,7 +11,6 @@ pub use super::changes::{change, preview, withdraw};
 pub use super::deletions::{cancel_deletion, force_deletion, start_deletion};
 #[doc(hidden)]
 pub use super::holds::set_hold;
-pub use super::released::{create, delete, get, list, retry, update};
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{

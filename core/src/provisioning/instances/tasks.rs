@@ -9,8 +9,6 @@ use super::definitions_store::{self, Definition};
 pub use super::ending::dead_lettered;
 use super::ending::{self, Ended};
 use super::outputs::Installed;
-#[expect(deprecated, reason = "a released path")]
-pub use super::released::begin_attempt;
 use super::store::{self, StoredInstance};
 use super::wishes::Cause;
 use super::{

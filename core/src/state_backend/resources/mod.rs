@@ -9,8 +9,6 @@ mod model;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -1,6 +1,5 @@
 //! Searching the index.
 
-pub use super::released::search;
 use super::store;
 use super::{ListedResource, ResourceError, Search};
 use crate::Deps;

@@ -26,8 +26,6 @@ mod tests;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

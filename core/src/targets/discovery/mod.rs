@@ -41,7 +41,6 @@ mod observations;
 mod partial_backends;
 mod pipelines;
 mod places;
-mod released;
 mod releases;
 #[cfg(feature = "store")]
 mod requests;
@@ -92,8 +91,6 @@ pub(crate) use observations::CheckGroup;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use observations::{CheckedState, StatePresence};
-#[allow(deprecated)]
-pub use released::candidate_at;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use requests::{DiscoverBody, EntryBody, ImportBody};

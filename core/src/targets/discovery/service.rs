@@ -6,7 +6,6 @@ use uuid::Uuid;
 
 use super::dependencies::UPSTREAM_MAX;
 use super::places::clouds_of;
-pub use super::released::{request_discovery, request_import};
 use super::selectors::{Selectors, VALUES_MAX, WORKSPACE};
 use super::{DiscoverBody, EntryBody, ImportBody};
 use crate::Deps;

@@ -79,8 +79,6 @@ pub mod profiles;
 #[cfg(feature = "store")]
 pub(crate) mod proposals_store;
 #[cfg(feature = "store")]
-mod released;
-#[cfg(feature = "store")]
 pub(crate) mod releases;
 #[cfg(feature = "store")]
 mod releases_store;

@@ -13,8 +13,6 @@ use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks::{self, Job, NewTask};
 
-pub use super::released::{counterparts, create, insert, record_creation, update};
-
 /// Longest note with which a person unblocks a workspace, in characters.
 const NOTE_CHARS_MAX: usize = 1000;
 

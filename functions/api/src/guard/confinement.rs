@@ -88,7 +88,7 @@ async fn workspace_of(
     let (conn, unit) = (deps.db.conn().await?, ctx.unit()?);
     Ok(match reach {
         Reach::Run => runs::service::find_workspace_of(&conn, unit, id.into()).await?,
-        Reach::Schedule => schedules::use_cases::find_workspace_of(&conn, unit, id.into()).await?,
+        Reach::Schedule => schedules::service::find_workspace_of(&conn, unit, id.into()).await?,
         Reach::StateVersion => tfstates::service::find_workspace_of_version(&conn, unit, id.into()).await?,
         _ => tfstates::service::find_workspace_of_quarantined(&conn, unit, id.into()).await?,
     })

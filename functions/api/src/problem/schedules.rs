@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use plumbline_core::delivery::schedules::ScheduleError;
-use plumbline_core::delivery::schedules::use_cases::OWNER_FIELD;
+use plumbline_core::delivery::schedules::service::OWNER_FIELD;
 
 use super::Problem;
 use crate::etag;

@@ -7,7 +7,7 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::schedules::model::{NewSchedule, Schedule, ScheduleChange};
 use plumbline_core::delivery::schedules::warnings::Written;
-use plumbline_core::delivery::schedules::{ScheduleError, use_cases};
+use plumbline_core::delivery::schedules::{ScheduleError, service};
 use plumbline_core::formats::ids::{ScheduleId, WorkspaceId};
 use plumbline_core::platform::grants::Operation;
 use plumbline_core::platform::page::Page;
@@ -40,7 +40,7 @@ async fn list_schedules(
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Schedule>>, Problem> {
-    Ok(Json(use_cases::list(&deps, &ctx, None, query.page(&deps)).await?))
+    Ok(Json(service::list(&deps, &ctx, None, query.page(&deps)).await?))
 }
 
 /// List a workspace's schedules, newest first.
@@ -52,7 +52,7 @@ async fn list_workspace_schedules(
     Path(id): Path<WorkspaceId>,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Schedule>>, Problem> {
-    Ok(Json(use_cases::list(&deps, &ctx, Some(id), query.page(&deps)).await?))
+    Ok(Json(service::list(&deps, &ctx, Some(id), query.page(&deps)).await?))
 }
 
 /// Create a schedule. Requires permission to start the same run manually.
@@ -69,7 +69,7 @@ async fn create_schedule(
     once: Once<NewSchedule>,
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, new| {
-        let made = use_cases::create(tx, &deps, &ctx, id, &new).await.map_err(naming_apply)?;
+        let made = service::create(tx, &deps, &ctx, id, &new).await.map_err(naming_apply)?;
         Ok(Created::at(format!("/api/v1/schedules/{}", made.id), with_warning(made)))
     })
     .await
@@ -83,7 +83,7 @@ async fn get_schedule(
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,
 ) -> Result<Response, Problem> {
-    answer(&use_cases::get(&deps, &ctx, id).await?)
+    answer(&service::get(&deps, &ctx, id).await?)
 }
 
 /// Update a schedule. Omitted fields are unchanged. Set `enabled` to pause or resume it.
@@ -96,7 +96,7 @@ async fn update_schedule(
     seen: IfMatch,
     Body(change): Body<ScheduleChange>,
 ) -> Result<Response, Problem> {
-    let updated = use_cases::update(&deps, &ctx, id, seen.version, change).await.map_err(naming_apply)?;
+    let updated = service::update(&deps, &ctx, id, seen.version, change).await.map_err(naming_apply)?;
     let version = updated.version;
     etag::respond(&HeaderMap::new(), &with_warning(updated), Some(version))
 }
@@ -109,7 +109,7 @@ async fn delete_schedule(
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,
 ) -> Result<StatusCode, Problem> {
-    use_cases::delete(&deps, &ctx, id).await.map_err(naming_apply)?;
+    service::delete(&deps, &ctx, id).await.map_err(naming_apply)?;
     Ok(StatusCode::NO_CONTENT)
 }
 

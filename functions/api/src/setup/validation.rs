@@ -154,7 +154,7 @@ fn check_owner_quotas(plan: &Plan) -> Vec<Problem> {
             }
             "schedule" => {
                 let new = pick(&entry.fields, "name command cron time_zone auto_approve")?;
-                schedules::use_cases::check_new(&plan.client.deps, &new, plan.client.ctx.now, others)?;
+                schedules::service::check_new(&plan.client.deps, &new, plan.client.ctx.now, others)?;
             }
             _ => {}
         }

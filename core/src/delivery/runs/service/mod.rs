@@ -51,7 +51,6 @@ pub use self::records::{artifacts, comments, logs, steps, variables};
 #[doc(hidden)]
 pub use self::records::{early_diffs, expiry, external, notices, secrets};
 pub(crate) use self::records::{executor_stops, followers};
-pub use super::released::{list, promote, repeat, search};
 pub(crate) use super::store::blockers;
 pub(crate) use super::store::deployments::{find_later_commit, has_failed_after_apply};
 pub(crate) use super::store::facts::effects_and_histories;
@@ -61,7 +60,6 @@ pub(crate) use super::store::progress::reports as resource_reports;
 /// Approvals and rejections by users.
 pub mod approvals {
     pub use super::decision::approvals::*;
-    pub use crate::delivery::runs::released::standing;
 }
 
 /// Use cases of executors: the ends of phases. Each is refused once the lease is lost.
@@ -72,7 +70,6 @@ pub mod reports {
     pub use super::planning::plan_result;
     pub(crate) use super::records::leases::require_lease;
     pub use super::records::reading::has_begun_apply;
-    pub use crate::delivery::runs::released::plan_done;
 }
 
 /// The results of a run's gates.

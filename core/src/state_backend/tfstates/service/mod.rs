@@ -39,10 +39,6 @@ pub mod writes;
 
 use serde_json::Value;
 
-pub use super::released::{
-    accept_next_lineage, begin_upload, commit_adoption, commit_upload, force_unlock, lock, promote, read,
-    rollback, unlock, write_inline,
-};
 use super::rules;
 use super::store::{self, StateRow};
 use super::{HeldBy, StateAccessError, StateError, StateHead, StateWrites, WriteFence};

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::Deps;
-pub use crate::delivery::runs::released::changes;
 use crate::delivery::runs::service::records::plan_views::{SEARCHED, Views, parse, unreadable};
 use crate::delivery::runs::service::records::{artifacts, expiry, reading};
 use crate::delivery::runs::{Run, RunError, store};

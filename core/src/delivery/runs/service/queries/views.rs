@@ -6,7 +6,6 @@ use serde::Serialize;
 use super::actions;
 use crate::Deps;
 use crate::delivery::approval_rules::{RuleStanding, RuleState, Vote};
-pub use crate::delivery::runs::released::standing_with_names as standing;
 use crate::delivery::runs::service::decision::approvals;
 use crate::delivery::runs::service::records::reading;
 use crate::delivery::runs::{Run, RunError, RunView, store};
