@@ -3,8 +3,6 @@
 //! It speaks only the public HTTP API, and only the calls declared in [`api::routes`]. What it prints to stdout is the
 //! answer (a table, or with `--json` exactly the API's document); everything else, progress included, goes to stderr.
 //! Tokens are never printed.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 pub mod api;
 pub mod app;
@@ -40,7 +38,6 @@ use crate::flags::GlobalArgs;
 use crate::outcome::Outcome;
 use crate::references::References;
 use crate::tree::Plumb;
-#[doc(hidden)]
 pub use crate::tree::{command, parse};
 
 /// The whole program: parses the arguments, runs one command, says how it went.

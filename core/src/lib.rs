@@ -5,8 +5,6 @@
 //! Inside a feature, `model`, `lifecycle` and `rules` are pure (no clock, randomness,
 //! async or I/O) and compile without the `store` feature; `store` holds SQL, `service` holds use cases, `tasks`
 //! holds what a queued task of the feature does. `ARCHITECTURE.md` has the map and the invariants.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 #![cfg_attr(
     not(feature = "store"),

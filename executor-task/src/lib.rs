@@ -10,8 +10,6 @@
 //! - The plan is hashed and its JSON derived after the child is gone, from a copy that the child cannot write.
 //! - The apply runs in the plan's working directory, at the same path, and contacts neither Git nor a module source.
 //! - An outage of `callback` never stops an apply: logs and state are kept on disk and sent again.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod additions;
 mod adopted_outputs;

@@ -176,7 +176,7 @@ enum Switch {
     Off,
 }
 
-/// Internal: the entry point of the `plumbline-emulator` binary.
+/// The entry point of the `plumbline-emulator` binary.
 #[tokio::main]
 pub async fn main() -> ExitCode {
     let code = run(Arguments::parse()).await.inspect_err(|error| tracing::error!("{error:#}"));

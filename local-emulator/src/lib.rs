@@ -2,8 +2,6 @@
 //! processes. It mounts the functions' own routers; nothing of the product knows that it runs here.
 //!
 //! Errors end at a person who reads one line, so they are `anyhow` throughout.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod commands;
 mod emulator;
@@ -29,7 +27,6 @@ pub mod schema;
 mod watch;
 mod with_postgres;
 
-#[doc(hidden)]
 pub use commands::main;
 pub use emulator::Emulator;
 pub use git_server::GitServer;

@@ -1,7 +1,6 @@
 //! How a change is planned, checked, approved and applied.
 
 pub mod approval_rules;
-#[doc(hidden)]
 pub mod auto_apply;
 pub mod drift;
 pub mod gates;
@@ -14,39 +13,30 @@ pub mod schedules;
 pub mod webhooks;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod accepted_notices;
 #[cfg(feature = "store")]
 pub mod changelog;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod directory_rules;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod evidence;
 #[cfg(feature = "store")]
 pub mod identity_tokens;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod module_usage;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod modules;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod prices;
 #[cfg(feature = "store")]
 pub mod pull_requests;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod rehearsals;
 #[cfg(feature = "store")]
 mod repository_syncs;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod source_uploads;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod state_checks;
 #[cfg(feature = "store")]
 pub mod workspace_locks;

@@ -5,7 +5,6 @@ pub mod ci_logins;
 pub mod oidc_logins;
 pub mod presence;
 pub mod sessions;
-#[doc(hidden)]
 pub mod terraform_logins;
 pub mod users;
 

@@ -1,4 +1,4 @@
-//! The task that casts the vote of `terraform apply -auto-approve`. Internal. A plan can take long, so the API key that
+//! The task that casts the vote of `terraform apply -auto-approve`. A plan can take long, so the API key that
 //! created the run is checked again.
 
 use std::time::Duration;

@@ -58,8 +58,7 @@ pub struct Deps {
 }
 
 impl Deps {
-    /// Internal. Where the installation's own executors reach it.
-    #[doc(hidden)]
+    /// Where the installation's own executors reach it.
     pub fn callback_url(&self) -> &str {
         self.endpoints.callback.as_deref().unwrap_or(&self.public_url)
     }

@@ -4,17 +4,14 @@ pub mod access;
 pub mod audit;
 pub mod business_units;
 pub mod config;
-#[doc(hidden)]
 pub mod grants;
 pub mod idempotency;
 pub mod limits;
 pub mod metrics;
 pub mod page;
-#[doc(hidden)]
 pub mod profiles;
 pub mod rekeys;
 pub mod secrets;
-#[doc(hidden)]
 pub mod selectors;
 pub mod state_places;
 pub mod tasks;
@@ -28,19 +25,16 @@ pub mod db;
 #[cfg(feature = "store")]
 pub mod deps;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod downloads;
 #[cfg(feature = "store")]
 pub mod ports;
 #[cfg(feature = "store")]
 pub mod rate_limits;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod staging_tokens;
 #[cfg(feature = "store")]
 pub(crate) mod sweep_failures;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod teams;
 
 #[cfg(feature = "git-client")]

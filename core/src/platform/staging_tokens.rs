@@ -1,4 +1,4 @@
-//! Signed permissions to write one staging object through the API, in place of a presigned URL. Internal.
+//! Signed permissions to write one staging object through the API, in place of a presigned URL.
 
 use std::time::Duration;
 

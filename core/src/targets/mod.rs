@@ -7,14 +7,11 @@ pub mod discovery;
 pub mod forges;
 pub mod git_credentials;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod host_aliases;
 pub mod issuer_keys;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod objects;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod pools;
 pub mod state_stores;
 pub mod variables;

@@ -1,8 +1,6 @@
 //! The users' routes under `/api/v1`, and Terraform's under `/api/v2`: decode, one use case, encode.
 //!
 //! It may not launch anything, reach the outside, or run tenants' code.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 pub mod body;
 pub mod caller;
@@ -19,7 +17,6 @@ mod refresh_cookie;
 pub mod routes;
 mod setup;
 pub mod stages;
-#[doc(hidden)]
 pub mod tfe;
 
 use std::sync::LazyLock;

@@ -299,7 +299,6 @@ impl From<plumbline_core::platform::ports::BlobError> for Problem {
 
 /// Converts the error of a request that needs the operations on one workspace. If the caller's role was too low, the
 /// detail names the rights that a grant would have to give, and `grantable` is set.
-#[doc(hidden)]
 pub fn naming_rights(error: impl Into<Problem>, operations: &[Operation]) -> Problem {
     let mut problem = error.into();
     if problem.facts.get("required_role").is_some_and(|role| role == Role::Operator.as_str()) {

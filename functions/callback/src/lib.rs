@@ -2,8 +2,6 @@
 //!
 //! It may not act for another task than the token's. Every route but the trade resolves the bearer token to one
 //! attempt; the use cases refuse an attempt that lost its lease. State routes go by lock, not by lease.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod caller;
 mod problem;

@@ -1,8 +1,6 @@
 //! Serves the web console: the static files that `ui/` builds, with their security and cache headers.
 //!
 //! It has no database, no keys and no settings. The console itself uses only the public API.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod files;
 mod responses;

@@ -1,7 +1,5 @@
 //! The drift function: runs the liveness watchdog, then queues due drift checks and inventory scans. It has no keys, and
 //! invocations may overlap.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod watchdog;
 
@@ -12,7 +10,6 @@ use plumbline_core::Deps;
 use plumbline_core::orchestration::scan_dispatch::{self, Tick};
 use plumbline_core::platform::db;
 
-#[doc(hidden)]
 pub use watchdog::Watched;
 pub use watchdog::{Watchdog, WatchdogError};
 

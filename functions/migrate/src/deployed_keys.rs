@@ -14,7 +14,6 @@ pub(crate) async fn record(db: &Db, key_ids: &[&str]) -> Result<(), DbError> {
 const HAS_OTHERS: &str = "SELECT root_key_ids <> '{}' AND NOT root_key_ids && $1 FROM installation";
 
 /// Whether `migrate` has recorded root keys, and none of these.
-#[doc(hidden)]
 pub async fn has_other_root_keys(db: &Db, key_ids: &[&str]) -> Result<bool, DbError> {
     Ok(db.conn().await?.query_one(HAS_OTHERS, &[&key_ids]).await?.get(0))
 }
@@ -23,7 +22,6 @@ const MISSING: &str = "SELECT key FROM installation, unnest(root_key_ids) AS key
 
 /// The root keys that `migrate` was given, that are not among these, and that still encrypt values. A key that `migrate` was
 /// told is lost is not one of them.
-#[doc(hidden)]
 pub async fn needed_root_keys(db: &Db, key_ids: &[&str]) -> Result<Vec<String>, RekeyError> {
     let conn = db.conn().await?;
     let mut missing = Vec::from_iter(

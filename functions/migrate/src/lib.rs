@@ -2,8 +2,6 @@
 //! deploy that leaves out a root key which values are still sealed with. [`deploy`] adds the optional steps.
 //!
 //! Never run on a request path. Running it again changes nothing.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod aws_secrets;
 mod deployed_keys;
@@ -18,7 +16,6 @@ use plumbline_core::platform::rekeys;
 use plumbline_runtime::RolePrefix;
 use serde::Serialize;
 
-#[doc(hidden)]
 pub use deployed_keys::{has_other_root_keys, needed_root_keys};
 pub use deployment::{Deployment, deploy, deploy_from_environment};
 pub use roles::ROLES_PASSWORD;

@@ -3,8 +3,6 @@
 //!
 //! The worker hands over a task that it has claimed, and settles it with the answer: in the same process on one
 //! machine, by an invocation on AWS.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod asking;
 mod aws_accounts;

@@ -1,6 +1,4 @@
 //! The reconciler: runs every sweep, then the claim routine. It does not assume that it is alone.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use plumbline_core::Deps;
 use plumbline_core::orchestration::sweeps::{self, Pace, SweepReport};
@@ -22,8 +20,7 @@ pub async fn handle(deps: &Deps, launcher: &dyn Launcher, outbound: &dyn Outboun
     tick(deps, launcher, outbound, &Pace::default()).await
 }
 
-/// Internal. [`handle`] for a process that ticks repeatedly: it runs only the sweeps that are due.
-#[doc(hidden)]
+/// [`handle`] for a process that ticks repeatedly: it runs only the sweeps that are due.
 pub async fn tick(deps: &Deps, launcher: &dyn Launcher, outbound: &dyn Outbound, pace: &Pace) -> Reconciled {
     let sweeps = db::invocation(sweeps::run_due(deps, launcher, pace)).await;
     let worked = plumbline_worker::handle(deps, launcher, outbound).await.map_err(|error| {

@@ -159,7 +159,6 @@ async fn wire(environment: &Environment, keys: Keyring) -> anyhow::Result<Deps> 
 }
 
 /// The services that connection tests, inventory scans and executors call.
-#[doc(hidden)]
 pub fn endpoints(environment: &Environment) -> Result<Endpoints, SettingError> {
     let usual = Endpoints::default();
     let of = |name: &str, usual: String| match environment.find(name) {

@@ -5,13 +5,11 @@ use plumbline_core::platform::secrets::{Domain, Keyring};
 use crate::environment::{Environment, SettingError};
 
 /// The variable that gives an installation its own Postgres roles.
-#[doc(hidden)]
 pub const ROLE_PREFIX: &str = "PLUMBLINE_ROLE_PREFIX";
 /// With the longest function name, a role name stays within Postgres's 63 bytes.
 const PREFIX_BYTES_MAX: usize = 40;
 
 /// The start of the names of an installation's Postgres roles. It is safe to use in SQL without quotes.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RolePrefix<'a>(&'a str);
 

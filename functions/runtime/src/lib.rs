@@ -4,8 +4,6 @@
 //! `docs/reference/configuration.md` lists the settings.
 //!
 //! A wrong setting is named in a sentence with its meaning, never with its value: values may be secrets.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod account_stores;
 mod database;
@@ -21,7 +19,6 @@ mod signers;
 mod stores;
 
 pub use account_stores::{AccountStores, StoreEndpoints};
-#[doc(hidden)]
 pub use environment::endpoints;
 pub use environment::{
     Environment, SettingError, database_from, deps_from, deps_from_environment, deps_of, private_networks,
@@ -29,7 +26,6 @@ pub use environment::{
 #[allow(deprecated, reason = "released names")]
 pub use environment::{database_from_environment, launcher_url};
 pub use functions::Function;
-#[doc(hidden)]
 pub use functions::{ROLE_PREFIX, RolePrefix};
 pub use identity::task_identity;
 pub use keys::root_keyring;
@@ -38,6 +34,5 @@ pub use logs::init_logs;
 pub use overrides::{overrides, overriding};
 pub use plumbline_telemetry::flush as flush_traces;
 pub use secret::secrets_manager;
-#[doc(hidden)]
 pub use stores::cloud_store;
 pub use stores::s3_store;

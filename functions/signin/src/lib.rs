@@ -4,8 +4,6 @@
 //! anybody (`core/src/identity/oidc_logins` does), holds no secret that tokens are signed with, reads no password and opens no
 //! session: what it hands out is a one-time code, in the fragment of an address of ours or to a port of this very
 //! machine, and in no place where a server would log it.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod answers;
 mod check;

@@ -4,8 +4,6 @@
 //! It may not write outside its tables but for named SQL functions. Nothing here ever answers 301, 302 or 303: a client
 //! that follows one of those on a write loses the state silently. Business refusals are 4xx, because clients repeat a
 //! 5xx and then hide the reason.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod adoptions;
 mod caller;
@@ -27,7 +25,6 @@ use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use caller::Caller;
 use protocol::unlock_call;
 
-#[doc(hidden)]
 pub use adoptions::ADOPTION_FILE;
 pub use adoptions::ADOPTIONS;
 pub use protocol::{Call, METHODS, answer, call_of};

@@ -2,8 +2,6 @@
 //!
 //! It is a separate function because it handles unauthenticated bodies. It records deliveries and queues syncs; it
 //! contacts no forge, reads no Git credential and starts no run.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;

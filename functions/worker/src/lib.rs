@@ -1,8 +1,6 @@
 //! The worker: claims tasks until there is nothing to claim, launches executors, and hands short tasks to `outbound`.
 //!
 //! It may not call an address that a tenant chose. Short tasks that read tenants' states and call nobody it does itself. The wake-up's content is ignored: what to do stands in the database.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod executors;
 #[cfg(feature = "aws")]

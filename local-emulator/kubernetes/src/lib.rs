@@ -3,8 +3,6 @@
 //! Objects are kept and come back after a restart, however the process ended; no pod ever runs. A toy controller makes
 //! workloads ready, or not, as their pod templates ask (`readiness.rs` has the list). `GET /plumbline/requests` says what was
 //! called. It is for trying charts and for tests: one token may do everything, and there is no admission, quota or network.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod controller;
 mod defaults;

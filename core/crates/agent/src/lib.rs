@@ -1,4 +1,4 @@
-//! The agent of a pool: a launcher that polls. Internal: any release can change these items.
+//! The agent of a pool: a launcher that polls.
 //!
 //! It receives tickets and starts ordinary executors, which call the server themselves. Invariants:
 //!

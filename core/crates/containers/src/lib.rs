@@ -2,8 +2,6 @@
 //!
 //! A container or Job is named after its task and lease token, and that name is its handle. Both platforms refuse a
 //! duplicate name, which makes a launch idempotent.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod attempt;
 mod client;

@@ -2,8 +2,6 @@
 //!
 //! A launch carries `clientToken` = task id and lease token, so that ECS starts one task per attempt however often it
 //! is asked; the overrides hold no secret but the one-time ticket and have the same bytes at every try of an attempt.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod failures;
 mod settings;
@@ -66,7 +64,6 @@ impl EcsLauncher {
     }
 
     /// Adds the deployment's executor profiles.
-    #[doc(hidden)]
     pub fn with_profiles(self, profiles: &Profiles) -> Result<Self, InvalidProfiles> {
         Ok(Self { profiles: profiles.definitions()?, ..self })
     }

@@ -18,7 +18,6 @@ const PARTITIONS: [(&str, &str, &str, &str); 8] = [
 
 /// The fields of an ARN. Region and account can be empty.
 #[derive(Clone, Copy, Debug, Default)]
-#[doc(hidden)]
 pub struct Arn<'a> {
     /// The whole ARN.
     pub text: &'a str,
@@ -57,8 +56,7 @@ impl Partition {
         Self { domain, global_region }
     }
 
-    /// Internal. The partition with this name in ARNs.
-    #[doc(hidden)]
+    /// The partition with this name in ARNs.
     pub fn named(name: &str) -> Option<Self> {
         let (.., domain, global_region) = PARTITIONS.into_iter().find(|(known, ..)| *known == name)?;
         Some(Self { domain, global_region })
@@ -66,7 +64,6 @@ impl Partition {
 }
 
 /// Whether a text is an AWS account ID: twelve digits.
-#[doc(hidden)]
 pub fn is_account_id(text: &str) -> bool {
     text.len() == 12 && text.bytes().all(|b| b.is_ascii_digit())
 }

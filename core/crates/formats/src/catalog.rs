@@ -8,9 +8,7 @@ use serde_json::{Map, Value};
 use crate::workspaces::{NewWorkspace, StateBackend, StateWrites, Tool, WorkspaceKind};
 
 /// The variables that every module is given, and need not declare.
-#[doc(hidden)]
 pub const NAME_VARIABLE: &str = "plumbline_name";
-#[doc(hidden)]
 pub const ID_VARIABLE: &str = "plumbline_instance_id";
 
 /// Terraform root module of a service. It runs with the credentials and gates of the business unit that operates the catalog.

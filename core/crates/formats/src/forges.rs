@@ -4,7 +4,6 @@ use crate::repositories::RepoUrl;
 use crate::text::words;
 
 /// The verbs of the commands that users post as pull request comments.
-#[doc(hidden)]
 pub const COMMENT_VERBS: &str =
     "plan apply approve reject confirm destroy keep retry link cancel unlock help";
 
@@ -83,7 +82,6 @@ pub fn queued_pull_request(branch: &str) -> Option<i64> {
 }
 
 /// The content of a comment that is one code block, and otherwise the comment.
-#[doc(hidden)]
 pub fn unfenced(comment: &str) -> &str {
     let block =
         comment.trim().strip_prefix("```").and_then(|rest| rest.strip_suffix("```")?.split_once('\n'));
@@ -91,7 +89,6 @@ pub fn unfenced(comment: &str) -> &str {
 }
 
 /// Whether a comment starts with the word `plumb` or `atlantis`. The command parser decides what it means.
-#[doc(hidden)]
 pub fn may_be_command(comment: &str) -> bool {
     let first =
         unfenced(comment).split_whitespace().next().unwrap_or_default().trim_matches(['\u{feff}', '`']);

@@ -159,7 +159,6 @@ ids! {
     /// ID of an inventory ignore rule.
     IgnoreRuleId;
     /// ID of an upload of uncommitted code.
-    #[doc(hidden)]
     SourceUploadId;
 }
 

@@ -1,7 +1,6 @@
 //! Identifiers, file formats and the executor protocol. Without features it is pure: no database, clock or network.
 //!
-//! `plumbline-core` re-exports this crate as `formats`. `#[doc(hidden)]` items that were added after 0.2.0 are internal:
-//! they are public only for the other crates of the workspace, and can change in any release.
+//! `plumbline-core` re-exports this crate as `formats`.
 
 pub mod assets;
 pub mod aws;
@@ -18,7 +17,6 @@ pub mod inputs;
 pub mod links;
 pub mod notifications;
 pub mod plans;
-#[doc(hidden)]
 pub mod programs;
 pub mod protocol;
 pub mod releases;
@@ -33,29 +31,18 @@ pub mod yaml;
 
 mod evaluation;
 
-#[doc(hidden)]
 pub mod actions;
-#[doc(hidden)]
 pub mod atlantis;
-#[doc(hidden)]
 pub mod effects;
-#[doc(hidden)]
 pub mod git_access;
-#[doc(hidden)]
 pub mod notices;
-#[doc(hidden)]
 pub mod progress;
-#[doc(hidden)]
 pub mod states;
-#[doc(hidden)]
 pub mod terragrunt;
-#[doc(hidden)]
 pub mod uploads;
-#[doc(hidden)]
 pub mod variables;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod caller_identity;
 #[cfg(feature = "store")]
 pub mod public_key;

@@ -23,7 +23,6 @@ pub fn pull_request(public_url: &str, id: impl Display) -> String {
 }
 
 /// The server and the ID in a link that [`pull_request`] has made.
-#[doc(hidden)]
 pub fn parse_pull_request(url: &str) -> Option<(&str, uuid::Uuid)> {
     let (server, id) = url.rsplit_once("/pull-requests/")?;
     Some((server, id.parse().ok()?))

@@ -32,7 +32,6 @@ impl RsaPublicKey {
     }
 
     /// The public half of a key.
-    #[doc(hidden)]
     pub fn of(key: &impl PublicKeyParts) -> Self {
         Self {
             modulus: URL_SAFE_NO_PAD.encode(key.n_bytes()),

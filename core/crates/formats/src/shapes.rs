@@ -51,7 +51,6 @@ impl Shape {
 }
 
 /// Replaces an instance's names with `{namespace}` and `{release}`, so that a line is the same for every instance.
-#[doc(hidden)]
 pub fn with_placeholders(line: &str, release: &str, namespace: Option<&str>) -> String {
     // The namespace first: its name can contain the release's.
     let line = match namespace {
@@ -80,7 +79,6 @@ fn lines_of(resource: &Value) -> Vec<String> {
 }
 
 /// Adds the places below `place` at which two values differ. Lists of one length are compared element by element.
-#[doc(hidden)]
 pub fn differences(old: &Value, new: &Value, place: &str, found: &mut Vec<String>) {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {

@@ -5,7 +5,6 @@
 /// - `Name { Variant => "word", }` also gets the usual derives, `parse` and `Display`. JSON uses the same words.
 /// - `pub enum Name { Variant => "word", }` has only the attributes written above it. `with parse` after the body adds
 ///   `parse`, and `with lists` adds `ALL` and `WORDS`.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! words {
     (@enum [$($head:tt)*] $name:ident { $($(#[$($attribute:tt)*])* $variant:ident => $word:literal,)* }) => {
@@ -62,7 +61,6 @@ macro_rules! words {
     };
 }
 
-#[doc(hidden)]
 pub use crate::words;
 
 /// The known name that `name` most resembles, if any does. Case and the order of words hardly matter.
@@ -75,13 +73,11 @@ pub fn similar_name<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Opt
 }
 
 /// Whether two names differ only in case, and in at most one character or swapped pair.
-#[doc(hidden)]
 pub fn is_misspelling(name: &str, known: &str) -> bool {
     name != known && strsim::osa_distance(&name.to_lowercase(), &known.to_lowercase()) <= 1
 }
 
 /// The first `chars_max` characters of a text.
-#[doc(hidden)]
 pub fn truncate(text: &str, chars_max: usize) -> String {
     text.chars().take(chars_max).collect()
 }
@@ -113,14 +109,12 @@ pub fn percent_encode(text: &str) -> String {
 }
 
 /// Quotes text, if necessary, as one argument of a suggested shell command.
-#[doc(hidden)]
 pub fn shell_word(text: &str) -> String {
     let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "./-_".contains(c));
     if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 /// Lists at most `max` names, and counts the rest.
-#[doc(hidden)]
 pub fn abridge(names: &[impl AsRef<str>], max: usize) -> String {
     let shown = Vec::from_iter(names.iter().take(max).map(AsRef::as_ref)).join(", ");
     match names.len().saturating_sub(max) {
@@ -130,7 +124,6 @@ pub fn abridge(names: &[impl AsRef<str>], max: usize) -> String {
 }
 
 /// The end of a run's or instance's ID, as an argument of a suggested `plumb` command.
-#[doc(hidden)]
 pub fn short_id(id: uuid::Uuid) -> String {
     format!("{:08x}", id.as_u128() & u128::from(u32::MAX))
 }
@@ -185,7 +178,6 @@ pub fn parse_seconds(text: &str) -> Option<u64> {
 }
 
 /// Whether a text can name a cloud region or location: lowercase words of letters and digits, joined by hyphens.
-#[doc(hidden)]
 pub fn is_location(region: &str) -> bool {
     const REGION_CHARS_MAX: usize = 32;
     let word =

@@ -11,7 +11,7 @@ use crate::environment::{variable, with_scheme};
 
 const LOOPBACK: &str = "localhost,127.0.0.0/8,::1";
 
-/// Internal. A client that reads the root certificates when it is first used.
+/// A client that reads the root certificates when it is first used.
 pub fn client() -> SharedHttpClient {
     Builder::new().build_with_connector_fn(|settings, components| {
         let mut builder = Connector::builder().proxy_config(proxy());
@@ -21,7 +21,7 @@ pub fn client() -> SharedHttpClient {
     })
 }
 
-/// Internal. Only HTTPS uses the proxy: the SDK gets its credentials from link-local addresses over HTTP.
+/// Only HTTPS uses the proxy: the SDK gets its credentials from link-local addresses over HTTP.
 pub fn proxy() -> ProxyConfig {
     match variable("HTTPS_PROXY").and_then(|url| ProxyConfig::https(with_scheme(url)).ok()) {
         Some(proxy) => proxy.no_proxy(format!("{LOOPBACK},{}", variable("NO_PROXY").unwrap_or_default())),

@@ -8,8 +8,7 @@ use reqwest::Url;
 
 const PROXIES: [&str; 2] = ["HTTPS_PROXY", "HTTP_PROXY"];
 
-/// Internal. The proxy for a URL, which can contain a password. `None` for loopback, and for the hosts in `NO_PROXY`.
-#[doc(hidden)]
+/// The proxy for a URL, which can contain a password. `None` for loopback, and for the hosts in `NO_PROXY`.
 pub fn proxy_for(url: &Url) -> Option<String> {
     let proxy = variable(PROXIES[usize::from(url.scheme() != "https")])?;
     let host = url.host_str()?.trim_matches(['[', ']']).trim_end_matches('.');
@@ -21,8 +20,7 @@ pub fn proxy_for(url: &Url) -> Option<String> {
     (!is_loopback && matcher.intercept(&origin).is_some()).then_some(proxy)
 }
 
-/// Internal. An invalid proxy would otherwise be ignored. The error names the variable, but not its value.
-#[doc(hidden)]
+/// An invalid proxy would otherwise be ignored. The error names the variable, but not its value.
 pub fn check_proxies() -> Result<(), String> {
     let is_url = |proxy: String| Url::parse(&with_scheme(proxy)).is_ok_and(|url| url.has_host());
     match PROXIES.into_iter().find(|name| variable(name).is_some_and(|proxy| !is_url(proxy))) {
@@ -33,8 +31,7 @@ pub fn check_proxies() -> Result<(), String> {
     }
 }
 
-/// Internal. With a proxy, the exceptions for programs that would send loopback requests to it.
-#[doc(hidden)]
+/// With a proxy, the exceptions for programs that would send loopback requests to it.
 pub fn proxy_exceptions() -> Vec<(OsString, OsString)> {
     let listed = variable("NO_PROXY");
     // A wildcard must be the whole value.
@@ -45,15 +42,13 @@ pub fn proxy_exceptions() -> Vec<(OsString, OsString)> {
     ["NO_PROXY", "no_proxy"].map(|name| (name.into(), all.as_str().into())).into()
 }
 
-/// Internal. Whether only the proxy resolves the URL's host, and must therefore refuse private addresses. The caller still
+/// Whether only the proxy resolves the URL's host, and must therefore refuse private addresses. The caller still
 /// checks a literal address.
-#[doc(hidden)]
 pub fn is_resolved_by_proxy(url: &Url) -> bool {
     url.domain().is_some() && proxy_for(url).is_some()
 }
 
-/// Internal. The passwords in the proxy variables, as they are written there.
-#[doc(hidden)]
+/// The passwords in the proxy variables, as they are written there.
 pub fn proxy_passwords() -> Vec<String> {
     let names = PROXIES.into_iter().flat_map(|name| [name.to_owned(), name.to_lowercase()]);
     let password = |proxy: String| {
@@ -63,8 +58,7 @@ pub fn proxy_passwords() -> Vec<String> {
     names.filter_map(|name| password(std::env::var(name).ok()?)).collect()
 }
 
-/// Internal. The CA bundle's variable for Git, which ignores `SSL_CERT_FILE` if it is built with GnuTLS.
-#[doc(hidden)]
+/// The CA bundle's variable for Git, which ignores `SSL_CERT_FILE` if it is built with GnuTLS.
 pub fn git_authorities() -> Option<(OsString, OsString)> {
     let bundle = ["GIT_SSL_CAINFO", "SSL_CERT_FILE"]
         .into_iter()

@@ -1,9 +1,8 @@
-//! HTTP client setup for the crates of this workspace. Internal: any release can change these items.
+//! HTTP client setup for the crates of this workspace.
 //!
 //! Redirects, proxies and timeouts depend on how far a host is trusted, so each caller sets them.
 
 #[cfg(feature = "aws")]
-#[doc(hidden)]
 pub mod aws;
 mod environment;
 mod lazy_roots;
@@ -14,25 +13,21 @@ use std::time::Duration;
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
 
-#[doc(hidden)]
 pub use self::environment::{
     check_proxies, git_authorities, is_resolved_by_proxy, proxy_exceptions, proxy_for, proxy_passwords,
 };
 
-/// Internal. The request header in which executors and agents name the URL at which they reach the server.
-#[doc(hidden)]
+/// The request header in which executors and agents name the URL at which they reach the server.
 pub const SERVER_URL_HEADER: &str = "plumbline-server-url";
 
-/// Internal. A builder for short-lived programs. Reading the system's root certificates takes about 15 ms, so its clients
+/// A builder for short-lived programs. Reading the system's root certificates takes about 15 ms, so its clients
 /// share them, and read them only when they first use TLS. The builder's own TLS settings have no effect.
-#[doc(hidden)]
 pub fn lazy_builder() -> ClientBuilder {
     Client::builder().tls_backend_preconfigured(lazy_roots::config())
 }
 
-/// Internal. A builder for hosts that tenants choose. It follows no redirect, so the client reaches only the addresses
+/// A builder for hosts that tenants choose. It follows no redirect, so the client reaches only the addresses
 /// that the caller pins, or else the operator's proxy for this URL.
-#[doc(hidden)]
 pub fn pinned_builder(url: &Url, timeout: Duration) -> ClientBuilder {
     let user_agent = concat!("plumbline/", env!("CARGO_PKG_VERSION"));
     let builder =
@@ -45,15 +40,13 @@ pub fn pinned_builder(url: &Url, timeout: Duration) -> ClientBuilder {
     }
 }
 
-/// Internal. Why a connection failed, such as a refusal or an unknown CA. Unlike the errors around it, it has no URL.
-#[doc(hidden)]
+/// Why a connection failed, such as a refusal or an unknown CA. Unlike the errors around it, it has no URL.
 pub fn root_cause(error: &(dyn Error + 'static)) -> String {
     let causes = std::iter::successors(error.source(), |&cause| cause.source());
     causes.last().map_or_else(|| "the connection failed".into(), ToString::to_string)
 }
 
-/// Internal. Reads a response body. `None` if it is longer than `bytes_max`.
-#[doc(hidden)]
+/// Reads a response body. `None` if it is longer than `bytes_max`.
 pub async fn read_body(response: &mut Response, bytes_max: usize) -> reqwest::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
     while let Some(chunk) = response.chunk().await? {

@@ -3,8 +3,6 @@
 //!
 //! Two calls, `GetPublicKey` and `Sign`, put together here and signed with AWS's own signer: the service's SDK would be the
 //! largest crate of the workspace for them. Digests are sent, not messages, for KMS takes 4,096 bytes of those.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod answers;
 mod client;

@@ -1,6 +1,4 @@
 //! Calling one function from another, and waiting for its answer.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use std::time::Duration;
 

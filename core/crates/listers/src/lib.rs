@@ -2,8 +2,6 @@
 //!
 //! Invariants: every call is read-only, follows no redirect and is bounded in time and size. A response of an unexpected
 //! shape is an error, never an empty listing. Errors contain the cloud's error code, but no other response text.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod aws;
 mod cloud_asset;

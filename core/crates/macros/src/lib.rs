@@ -1,4 +1,4 @@
-//! Attribute macros for the workspace's own crates. Internal: not covered by the compatibility promise.
+//! Attribute macros for the workspace's own crates.
 
 use proc_macro::{Delimiter, Group, Spacing, TokenStream, TokenTree};
 
@@ -10,7 +10,6 @@ use proc_macro::{Delimiter, Group, Spacing, TokenStream, TokenTree};
 ///
 /// The function must be a free function without generic parameters. Its parameters must be plain names, and its result
 /// must not borrow from them.
-#[doc(hidden)]
 #[proc_macro_attribute]
 pub fn boxed(_: TokenStream, item: TokenStream) -> TokenStream {
     let tokens = Vec::from_iter(item);

@@ -14,8 +14,6 @@
 //!
 //! What is left of a large object that nobody ends: blocks on Azure, a session on Google's. Nobody sees either, and both
 //! services remove them after a week by themselves.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod azure;
 mod bucket;

@@ -7,8 +7,6 @@
 //! Invariants: a policy that could not be evaluated is in `errors`, and one that did not get its input is reported
 //! as such: neither is silently without findings. No policy sees or changes another; the caller waits no longer than
 //! [`Limits::seconds`].
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod annotations;
 mod applicability;
@@ -43,18 +41,14 @@ mod verification;
 
 pub use bundled::bundled;
 pub use calls::{check, evaluate, verify, worker_main_if_asked};
-#[doc(hidden)]
 pub use detection::{Detected, detect};
 pub use engine::{Engine, EngineError};
-#[doc(hidden)]
 pub use gatekeeper::is_gatekeeper_file;
 pub use limits::Limits;
 pub use model::{
     Checked, Evaluation, Finding, Policy, PolicyError, PolicyWarning, Report, Request, RuleName, Severity,
     SourceFile, TestOutcome, TestResult,
 };
-#[doc(hidden)]
 pub use model::{Unapplied, UnappliedEffect};
-#[doc(hidden)]
 pub use products::policy_lists::is_policy_list;
 pub use samples::plan_of;

@@ -93,19 +93,16 @@ pub struct Request<'r> {
 
 /// An evaluation, and warnings about the policies themselves.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Report {
     /// The findings and errors.
     pub evaluation: Evaluation,
     /// Likely mistakes in the policies.
     pub warnings: Vec<PolicyWarning>,
     /// Packages that were skipped, or did not get the input that they read.
-    #[doc(hidden)]
     pub unapplied: Vec<Unapplied>,
 }
 
 /// A package that did not get the input that it reads. That it has no findings means nothing.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unapplied {
     /// The policy's name.
@@ -117,7 +114,6 @@ pub struct Unapplied {
 }
 
 /// What an [`Unapplied`] package means for the gate.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnappliedEffect {
     /// No run supplies its input, and it has a blocking rule: the gate must not pass.

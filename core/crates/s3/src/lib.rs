@@ -4,8 +4,6 @@
 //! arrive damaged. Signed uploads carry the SHA-256 too, as a signed header: sent again they can only write the same
 //! bytes, so they need no condition, and a client whose answer was lost just sends again. Large objects of ours come in
 //! parts, each with its SHA-256; the condition stands in the completion. S3 keeps no SHA-256 of such an object as a whole.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod client;
 mod errors;
@@ -84,7 +82,6 @@ impl S3Store {
     }
 
     /// The next page of all keys, at any depth and in order. Empty after the last key.
-    #[doc(hidden)]
     pub async fn keys_after(&self, after: Option<&str>) -> Result<Vec<String>, BlobError> {
         let prefix = self.prefix.as_str().unwrap_or_default();
         let request = self.client.list_objects_v2().bucket(&self.bucket).prefix(prefix);

@@ -1,8 +1,6 @@
 //! Reads and writes AWS Secrets Manager secrets whose value is a JSON object of strings.
 //!
 //! Two signed calls, `GetSecretValue` and `PutSecretValue`, without the service's SDK. No error contains a secret's value.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,6 +1,4 @@
 //! A waker over SQS. A message is a hint without content: losing one costs latency, and the sweep finds the work.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use std::time::Duration;
 

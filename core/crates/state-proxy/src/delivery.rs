@@ -103,7 +103,6 @@ impl Delivery {
     }
 
     /// Awaits `action` with the path and digest of each body before it is sent. Only the first action is kept.
-    #[doc(hidden)]
     pub fn before_send(
         &self,
         action: impl Fn(PathBuf, Sha256Digest) -> BoxFuture<'static, ()> + Send + Sync + 'static,
@@ -117,13 +116,11 @@ impl Delivery {
     }
 
     /// The digest of the last body that the control plane has accepted.
-    #[doc(hidden)]
     pub fn last_delivered(&self) -> Option<Sha256Digest> {
         self.shared.progress.borrow().delivered
     }
 
     /// The number of the oldest write that is not settled.
-    #[doc(hidden)]
     pub fn oldest_unsettled(&self) -> Option<u64> {
         self.shared.progress.borrow().open.first().copied()
     }

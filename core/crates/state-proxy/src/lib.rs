@@ -6,8 +6,6 @@
 //!   as a whole.
 //! - What terraform was told is kept, is on disk until the control plane has it: an outage delays a state, it loses none.
 //! - The lock is given back only after everything written under it is settled.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod adopting;
 mod body_check;
@@ -26,15 +24,12 @@ pub mod transfers;
 mod upstream;
 
 pub use adopting::adopt_file;
-#[doc(hidden)]
 pub use body_check::check_body_size;
 pub use delivery::Delivery;
 pub use digests::{Digests, digests};
 pub use facts::{StateFileFacts, check_file};
-#[doc(hidden)]
 pub use lock_check::check_lock;
 pub use locks::{give_lock_back, has_unlock_route, take_lock};
-#[doc(hidden)]
 pub use memory_file::MemoryFile;
 pub use pauses::Pauses;
 pub use proxy::{Backing, Child, Live, StateProxy};

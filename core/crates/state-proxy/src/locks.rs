@@ -24,7 +24,6 @@ pub async fn give_lock_back(upstream: &dyn Upstream, info: Bytes) -> Result<Resu
 }
 
 /// Whether the server is known to have `POST /unlock`. The probe is a GET request, so it releases nothing.
-#[doc(hidden)]
 pub async fn has_unlock_route(upstream: &dyn Upstream) -> Result<bool, Away> {
     let response = upstream.send(&Call::new(Method::GET, "/unlock")).await?;
     Ok(response.is_err_and(|refusal| refusal.status == StatusCode::METHOD_NOT_ALLOWED))

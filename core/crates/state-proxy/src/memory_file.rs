@@ -4,8 +4,7 @@ use std::io;
 use std::os::fd::{AsRawFd as _, OwnedFd};
 use std::path::PathBuf;
 
-/// Internal. An anonymous file that exists until it is dropped.
-#[doc(hidden)]
+/// An anonymous file that exists until it is dropped.
 #[derive(Debug)]
 pub struct MemoryFile(OwnedFd);
 

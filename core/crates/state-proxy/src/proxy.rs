@@ -124,7 +124,6 @@ impl StateProxy {
     }
 
     /// Runs `action` before each request is served. If it fails, the request is refused.
-    #[doc(hidden)]
     pub fn before_request(&self, action: impl Fn() -> std::io::Result<()> + Send + Sync + 'static) {
         *guard(&self.shared.before_request) = Some(Box::new(action));
     }

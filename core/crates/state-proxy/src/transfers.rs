@@ -18,8 +18,7 @@ pub async fn put(http: &Client, to: &Presigned, path: &Path, size_bytes: u64) ->
     put_file(http, to, file, size_bytes).await
 }
 
-/// Internal. [`put`] for an open file.
-#[doc(hidden)]
+/// [`put`] for an open file.
 pub async fn put_file(
     http: &Client,
     to: &Presigned,
@@ -67,14 +66,12 @@ pub(crate) async fn create_private(path: &Path) -> std::io::Result<tokio::fs::Fi
     tokio::fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path).await
 }
 
-/// Internal. A file as a request or response body.
-#[doc(hidden)]
+/// A file as a request or response body.
 pub fn pieces(file: tokio::fs::File) -> ReaderStream<tokio::fs::File> {
     ReaderStream::with_capacity(file, PIECE_BYTES)
 }
 
-/// Internal. The request that a presigned URL allows.
-#[doc(hidden)]
+/// The request that a presigned URL allows.
 pub fn signed(http: &Client, request: &Presigned) -> Result<RequestBuilder, String> {
     let method = Method::from_bytes(request.method.as_bytes())
         .map_err(|_| "the presigned request has an invalid HTTP method".to_owned())?;

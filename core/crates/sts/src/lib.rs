@@ -9,8 +9,6 @@
 //! or its own role's.
 //!
 //! No SDK: these are three small requests, and an executor that links one would take a minute longer to build.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 #[cfg(feature = "verify")]
 mod callers;
@@ -29,5 +27,4 @@ pub use credentials::{Credentials, CredentialsError, SECRET_VARIABLES, TaskRole,
 pub use eks::eks_token;
 pub use sessions::{Caller, RoleSession, Sts, StsError};
 pub use transport::EndpointError;
-#[doc(hidden)]
 pub use xml::texts as xml_texts;

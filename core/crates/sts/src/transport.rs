@@ -93,8 +93,7 @@ impl AwsEndpoint {
         Ok(Self { endpoint, service, region: region.to_owned(), signs_regional_host: true })
     }
 
-    /// Internal. Requests name and sign the URL that they are sent to, as those of the AWS SDKs do.
-    #[doc(hidden)]
+    /// Requests name and sign the URL that they are sent to, as those of the AWS SDKs do.
     pub fn signing_own_url(self) -> Self {
         Self { signs_regional_host: false, ..self }
     }
@@ -122,8 +121,7 @@ impl AwsEndpoint {
         with_signature(request.body(body), signed)
     }
 
-    /// Internal. A signed GET request to S3. It signs the URL that it is sent to.
-    #[doc(hidden)]
+    /// A signed GET request to S3. It signs the URL that it is sent to.
     pub fn signed_get(
         &self,
         keys: &AwsKeys,

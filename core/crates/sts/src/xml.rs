@@ -9,7 +9,7 @@ pub(crate) fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     found.pop().filter(|_| found.is_empty()).map(str::trim)
 }
 
-/// Internal. The text of every element with this name. Empty if the document is malformed.
+/// The text of every element with this name. Empty if the document is malformed.
 pub fn texts(xml: &str, name: &str) -> Vec<String> {
     elements(xml.trim_start_matches('\u{feff}'), name).into_iter().flatten().map(unescape).collect()
 }

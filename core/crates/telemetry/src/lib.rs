@@ -2,8 +2,6 @@
 //!
 //! A trace crosses the queue as a W3C `traceparent`: [`current`] gives it to the task's row, [`follow`] takes it from there.
 //! Only our own spans leave the process, with their fields; never a line of the log, nor what a library says of a request.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, OnceLock, PoisonError};

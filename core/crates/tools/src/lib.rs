@@ -3,8 +3,6 @@
 //! A suitable program on this machine wins over the cache, and the cache over the pinned sources. An installation is
 //! `<cache>/<tool>/<digest of its pins>/`. Its `installed` link is created last and under a file lock, so concurrent and
 //! interrupted installations are never used half-finished.
-//!
-//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod sources;
 mod table;

@@ -23,11 +23,9 @@ mod votes;
 mod waiting;
 pub(crate) mod windows;
 
-#[doc(hidden)]
 pub use hours::{Hours, OtherHours, TimedRule};
 pub use model::{ApprovalRule, NewApprovalRule, RuleState, Vote, Weekday, Window};
 #[expect(deprecated, reason = "a released path")]
 pub use rules::standing;
 pub use rules::{Moment, applies, turned_away};
-#[doc(hidden)]
 pub use view::{ApprovalRuleChange, ApprovalRuleView, RuleStanding, Settings};

@@ -38,7 +38,6 @@ const UPDATE: ActionName = ActionName("approval_rule.update");
 const NOT_FOUND: GateError = GateError::NotFound("approval rule");
 
 /// An edit was made against an older version.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct VersionMismatch {
     /// The current version.
@@ -56,7 +55,6 @@ pub async fn create(
 }
 
 /// [`create`] for a rule that may have a selector and name teams.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn create_view(
     tx: &Tx<'_>,
@@ -87,7 +85,6 @@ pub async fn create_view(
 
 /// Edits a rule, also for waiting runs. It starts no apply: a run that now meets its rules needs another approval. `version`
 /// is the one that the caller saw; `None` edits any.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
@@ -131,7 +128,6 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: ApprovalRuleId) -> Result<(), Ga
 }
 
 /// One rule.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: ApprovalRuleId) -> Result<ApprovalRuleView, GateError> {
     ctx.require(Permission::Read)?;
@@ -145,7 +141,6 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Appr
 }
 
 /// [`list`] with each rule's teams, and whether it can be met.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn list_views(
     deps: &Deps,

@@ -6,7 +6,6 @@
 mod model;
 pub mod service;
 pub(crate) mod store;
-#[doc(hidden)]
 pub mod warnings;
 
 pub use model::{DirectoryRule, DirectoryRuleChange, DirectoryRules, NewDirectoryRule, RuleWorkspace};

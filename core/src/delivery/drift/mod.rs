@@ -5,16 +5,13 @@
 //! workspace's row lock, together with the workspace's `drift_status`. Only `verdicts` decides whether a report is
 //! still current.
 
-#[doc(hidden)]
 pub mod additions;
 mod model;
-#[doc(hidden)]
 pub mod repairs;
 mod verdicts;
 mod views;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod assessments;
 #[cfg(feature = "store")]
 pub mod checks;
@@ -31,7 +28,6 @@ pub use model::{
 };
 #[cfg(feature = "store")]
 pub(crate) use verdicts::{ChangedInput, MATCHED_AT_LAST_APPLY, age};
-#[doc(hidden)]
 pub use views::{
     AssessedDrift, AssessedReport, AssessedSummary, DriftAssessment, DriftBasis, DriftExamined, DriftOutcome,
     DriftVerdict, FleetDriftVerdict, RequestedScan, SkippedWorkspace,

@@ -62,7 +62,6 @@ pub async fn check(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Resu
 
 /// Requests a background check of every workspace that can be checked now, regardless of intervals and schedules. Also
 /// returns the skipped workspaces.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn request_scan(deps: &Deps, ctx: &Ctx) -> Result<RequestedScan, RunError> {
     ctx.require(Permission::PlanRuns)?;

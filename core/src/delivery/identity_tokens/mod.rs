@@ -97,7 +97,6 @@ struct Grant {
 
 /// A token of a run's attempt for an account that trusts the issuer, or for an audience that an admin gave the workspace.
 /// The caller never chooses the audience.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn issue_requested(
     deps: &Deps,

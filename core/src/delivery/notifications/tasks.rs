@@ -73,7 +73,6 @@ pub struct Letter {
 }
 
 /// A delivery with the credentials that the released [`Letter`] has no field for.
-#[doc(hidden)]
 pub struct Outgoing {
     /// The message and its destination.
     pub delivery: Delivery,
@@ -82,7 +81,6 @@ pub struct Outgoing {
 }
 
 /// A Microsoft Entra application that signs in to a mailbox with the client credentials grant.
-#[doc(hidden)]
 pub struct SmtpOAuth {
     /// The mailbox's address.
     pub mailbox: String,
@@ -106,7 +104,6 @@ struct Said {
 
 /// The message of a task and its current destination, with the OAuth credentials of an email. `Ok(Err(_))` explains why
 /// it cannot be sent: the business unit's channel was removed or is unusable.
-#[doc(hidden)]
 pub async fn open_outgoing(
     deps: &Deps,
     task: &ClaimedTask,

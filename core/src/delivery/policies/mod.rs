@@ -7,7 +7,6 @@
 #[cfg(feature = "store")]
 pub(crate) mod context;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod enforcement;
 #[cfg(feature = "store")]
 mod error;

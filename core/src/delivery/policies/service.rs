@@ -72,7 +72,6 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: PolicyId) -> Result<PolicyWithSourc
 }
 
 /// The policies of the scope, newest first, each with the source of its latest version.
-#[doc(hidden)]
 pub async fn list_with_source(
     deps: &Deps,
     ctx: &Ctx,

@@ -22,6 +22,5 @@ pub use crate::formats::workspaces::Chain;
 #[cfg(feature = "store")]
 pub use error::PromotionError;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use error::PromotionFailure;
 pub use model::{NewPromotion, Promotion};

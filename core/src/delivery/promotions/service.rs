@@ -22,7 +22,6 @@ use crate::targets::workspaces::writes::{self, Consent, Written};
 use crate::targets::workspaces::{self, InvalidField, Workspace, WorkspaceError, check_branch};
 
 /// A [`NewPromotion`] with the fields that the released type lacks.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Request {
     pub new: NewPromotion,
@@ -31,7 +30,6 @@ pub struct Request {
 }
 
 /// Result of a promotion.
-#[doc(hidden)]
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = Promotion)]
 pub struct Promoted {
@@ -44,7 +42,6 @@ pub struct Promoted {
 
 /// Plans in the next environment what was applied in this workspace, all in the caller's transaction. Wake the worker
 /// after the commit.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,

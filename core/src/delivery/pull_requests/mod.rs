@@ -26,7 +26,6 @@ mod store;
 mod tests;
 
 pub(crate) use model::ListedPull;
-#[doc(hidden)]
 pub use model::{
     DirectoryKind, ProposalKind, PullRequestRun, PullRequestRunRole, PullRequestView, RemovalChoice,
     StackProposal, UnplannedDirectory,

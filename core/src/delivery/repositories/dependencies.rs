@@ -84,7 +84,6 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
 
 /// Follows the dependencies that a run of the tracked branch has found in its Terragrunt unit. Returns the units that this
 /// run has not waited for.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn report(
     deps: &Deps,

@@ -8,7 +8,6 @@ mod model;
 #[cfg(feature = "store")]
 pub(crate) mod access;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod automation;
 #[cfg(feature = "store")]
 pub mod dependencies;
@@ -28,7 +27,6 @@ pub mod settings;
 pub(crate) mod store;
 #[cfg(feature = "store")]
 pub mod sweeps;
-#[doc(hidden)]
 pub mod warnings;
 
 #[cfg(feature = "store")]

@@ -34,7 +34,6 @@ const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
 
 /// Sets a repository's forge, opts its workspaces in, and queues the task that registers the webhook and runs the first sync.
 /// Repeating it is safe. Wake the worker after the commit.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn connect_view(
     tx: &Tx<'_>,
@@ -127,14 +126,12 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Repo
 }
 
 /// [`get`] with all settings.
-#[doc(hidden)]
 pub async fn get_view(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<RepositoryView, RepositoryError> {
     let repository = get(deps, ctx, id).await?;
     Ok(automation::view(&deps.db.conn().await?, repository).await?)
 }
 
 /// [`list`] with all settings.
-#[doc(hidden)]
 pub async fn list_views(
     deps: &Deps,
     ctx: &Ctx,
@@ -145,7 +142,6 @@ pub async fn list_views(
 }
 
 /// Edits a repository. `version` is the one that the caller saw; `None` skips that check.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn edit(
     deps: &Deps,

@@ -42,7 +42,6 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceGit
 
 /// Changes them. Operators may only opt the workspace in or out. No grant allows that, because opting in lets everyone
 /// who can push a branch run code with the workspace's credentials.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn edit(
     deps: &Deps,
@@ -131,7 +130,6 @@ pub(super) async fn warnings(query: &impl Query, ids: &[WorkspaceId]) -> Result<
 }
 
 /// The warning for an opted-in workspace whose plans have the access of an apply.
-#[doc(hidden)]
 pub fn plan_role_warning(account: &str) -> String {
     format!(
         "AWS account {account} has no separate plan role, so anyone who can open a pull request from a branch can run code \

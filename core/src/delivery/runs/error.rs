@@ -148,7 +148,6 @@ impl From<GateError> for RunError {
 
 impl RunError {
     /// The subject of [`Self::NotFound`] for details that retention has removed.
-    #[doc(hidden)]
     pub const EXPIRED: &'static str = "run details: they have expired";
 
     /// Why a run cannot use a Git credential of its business unit.

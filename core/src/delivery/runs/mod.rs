@@ -5,18 +5,14 @@
 //! that was shown, and applying checks it. A begun apply is never tried again. Anything unreadable is *not* "no
 //! changes".
 
-#[doc(hidden)]
 pub mod code;
 pub(crate) mod decision;
 mod model;
 pub(crate) mod origin;
 pub mod pipeline;
-#[doc(hidden)]
 pub mod progress;
-#[doc(hidden)]
 pub mod remote;
 mod rules;
-#[doc(hidden)]
 pub mod verdicts;
 mod view;
 
@@ -45,13 +41,10 @@ pub use model::{
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use service::module_credentials;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use service::notices;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use service::records::compression;
 #[cfg(feature = "store")]
 pub use service::{

@@ -7,10 +7,8 @@
 
 #[cfg(feature = "store")]
 mod error;
-#[doc(hidden)]
 pub mod model;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;
@@ -21,7 +19,6 @@ mod sweeps_store;
 #[cfg(test)]
 mod tests;
 mod timing;
-#[doc(hidden)]
 pub mod warnings;
 
 #[cfg(feature = "store")]

@@ -22,7 +22,6 @@ const SCHEDULES_MAX: i64 = 50;
 /// Times that are shown in advance.
 const TIMES_SHOWN: usize = 3;
 /// The field of the error that refuses a change to a schedule which no grant covers. [`ScheduleError`] cannot grow.
-#[doc(hidden)]
 pub const OWNER_FIELD: &str = "owner";
 
 /// Makes a schedule in the caller's transaction.
@@ -53,7 +52,6 @@ pub async fn create(
 }
 
 /// Validates a new schedule of a workspace that has `count` others.
-#[doc(hidden)]
 pub fn check_new(
     deps: &Deps,
     new: &NewSchedule,

@@ -43,8 +43,7 @@ pub async fn create(
     Ok((upload, put))
 }
 
-/// The staging token that replaces the presigned URL of [`create`]. Internal. It does not authorize.
-#[doc(hidden)]
+/// The staging token that replaces the presigned URL of [`create`]. It does not authorize.
 pub fn staging_token(deps: &Deps, id: SourceUploadId) -> Result<String, SealError> {
     staging_tokens::sign(&deps.keys, &staging_key(id), service::URL_AGE)
 }

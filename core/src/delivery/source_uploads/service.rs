@@ -24,7 +24,6 @@ use crate::targets::pools::admission::{self, Untrusted};
 use crate::targets::workspaces::{self, Workspace, upload_modes};
 
 /// The field of the [`RunError::Invalid`] that says the workspace's setting does not allow an upload.
-#[doc(hidden)]
 pub const MODE_FIELD: &str = "uploads";
 const UPLOAD: ActionName = ActionName("workspace.upload");
 const NOT_FOUND: RunError = RunError::NotFound("upload");

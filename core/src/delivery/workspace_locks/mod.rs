@@ -84,7 +84,6 @@ pub async fn unlock(
 }
 
 /// Refuses to go on if the lock or block that the caller has seen has been replaced by another. Locks the workspace's row.
-#[doc(hidden)]
 pub async fn require_seen(tx: &Tx<'_>, ctx: &Ctx, id: WorkspaceId, seen: Seen) -> Result<(), WorkspaceError> {
     let workspace = service::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     let (field, reason) = match (seen, workspace.locked, workspace.blocked) {
@@ -100,7 +99,6 @@ pub async fn require_seen(tx: &Tx<'_>, ctx: &Ctx, id: WorkspaceId, seen: Seen) -
 }
 
 /// When the lock or block that a user wants to remove began.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub enum Seen {
     /// A user's lock.

@@ -22,7 +22,6 @@ mod store;
 mod tests;
 
 pub use error::ApiKeyError;
-#[doc(hidden)]
 pub use model::CurrentApiKey;
 pub use model::{ApiKeyView, KeyOfRule, MintedKey, NewApiKey, Rotation, RuleKey};
 pub use rules::{TOKEN_PREFIX, distinct};

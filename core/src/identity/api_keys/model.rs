@@ -80,7 +80,6 @@ pub struct NewApiKey {
 }
 
 impl NewApiKey {
-    #[doc(hidden)]
     pub fn default_capability() -> Capability {
         Capability::Read
     }

@@ -59,14 +59,12 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: ApiKeyId) -> Result<ApiKeyView, Api
 }
 
 /// The key that the caller uses.
-#[doc(hidden)]
 pub async fn current(deps: &Deps, ctx: &Ctx) -> Result<super::CurrentApiKey, ApiKeyError> {
     let id = ctx.actor.api_key_id().ok_or(ApiKeyError::NotFound)?;
     store::find_current(&deps.db.conn().await?, id).await?.ok_or(ApiKeyError::NotFound)
 }
 
 /// Makes a key that acts for the caller.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn create_with_access(
     deps: &Deps,

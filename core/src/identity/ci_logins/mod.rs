@@ -22,5 +22,4 @@ mod tokens;
 
 pub use error::CiLoginError;
 pub use model::{CiKey, CiLogin, NewTrustRule, TrustRuleView};
-#[doc(hidden)]
 pub use rules::unreviewed_code_warning;

@@ -67,12 +67,10 @@ pub struct NewTrustRule {
 }
 
 impl NewTrustRule {
-    #[doc(hidden)]
     pub fn default_capability() -> Capability {
         Capability::Plan
     }
 
-    #[doc(hidden)]
     pub fn default_key_minutes() -> i32 {
         15
     }

@@ -88,7 +88,7 @@ fn check_subject(subject: &str) -> Result<(), CiLoginError> {
     })
 }
 
-/// Internal. The warning for a rule that gives more than `plan` to jobs whose code nobody has reviewed.
+/// The warning for a rule that gives more than `plan` to jobs whose code nobody has reviewed.
 pub fn unreviewed_code_warning(rule: &TrustRuleView, reads_audit: bool) -> Option<Notice> {
     let repository = Vec::from_iter(rule.subject.split(':').take(2)).join(":");
     let is_open =

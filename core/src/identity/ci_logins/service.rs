@@ -30,7 +30,6 @@ const RULES_MAX: i64 = 200;
 const PENDING_SECONDS: u64 = 2;
 
 /// Makes a rule in the caller's transaction, so that an idempotency key can commit with it.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn create_with_access(
     tx: &Tx<'_>,

@@ -61,7 +61,6 @@ impl Identity {
 }
 
 /// The claim with this name, or else the nested one at this path. Names can contain dots too.
-#[doc(hidden)]
 pub fn find_claim<'c>(claims: &'c Map<String, Value>, path: &str) -> Option<&'c Value> {
     claims.get(path).or_else(|| {
         path.match_indices('.')

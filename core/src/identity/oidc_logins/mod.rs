@@ -14,7 +14,6 @@ pub mod service;
 #[cfg(feature = "store")]
 pub mod settings;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod setup;
 #[cfg(feature = "store")]
 mod store;
@@ -23,11 +22,9 @@ mod tests;
 #[cfg(feature = "store")]
 pub mod trade;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod trust;
 
 pub use crate::platform::config::{Granted, MappingError, RoleMapping};
-#[doc(hidden)]
 pub use claims::find_claim;
 pub use claims::{ClaimsError, Identity, VERIFICATION_CLAIMS};
 pub use error::{OidcError, Refusal};

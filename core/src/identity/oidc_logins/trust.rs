@@ -1,4 +1,4 @@
-//! Internal. What a superadmin accepts from the provider beyond the defaults.
+//! What a superadmin accepts from the provider beyond the defaults.
 
 use super::Identity;
 use super::settings::given;

@@ -154,7 +154,6 @@ pub async fn revoke_invite(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), Use
 }
 
 /// The account that an invitation is for.
-#[doc(hidden)]
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 pub struct InvitedAccount {
     /// Email address.
@@ -166,7 +165,6 @@ pub struct InvitedAccount {
 }
 
 /// Describes an invitation that [`accept_invite`] would accept, without using it up.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn describe_invite(deps: &Deps, token: &str, origin: &Origin) -> Result<InvitedAccount, UserError> {
     let attempt = throttle::admit_invite(deps, origin).await?;

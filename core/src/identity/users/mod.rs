@@ -24,7 +24,6 @@ mod rules;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod sign_ons;
 #[cfg(feature = "store")]
 mod sign_ons_store;

@@ -82,7 +82,6 @@ impl FirstAdmin {
 
     /// Creates the user beside the others, for an operator who is locked out. [`UserError::NotFirst`] if a user has the
     /// email address: an existing account is never changed.
-    #[doc(hidden)]
     pub async fn insert_for_recovery(&self, tx: &Tx<'_>, ids: IdSource) -> Result<UserId, UserError> {
         store::lock_and_look(tx).await?;
         if super::provided_store::find_by_email(tx, &self.email).await?.is_some() {
@@ -112,7 +111,6 @@ impl FirstAdmin {
 
 /// Users, newest first: all for a superadmin, otherwise the members of the business units that the caller administers.
 /// `text` must be part of the name or email address.
-#[doc(hidden)]
 pub async fn search(
     deps: &Deps,
     ctx: &Ctx,

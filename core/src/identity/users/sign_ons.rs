@@ -1,4 +1,4 @@
-//! Internal. A user's link to the identity provider, and the suspension of users who no longer sign on.
+//! A user's link to the identity provider, and the suspension of users who no longer sign on.
 //!
 //! A suspended user is disabled, so every check of a session, key, grant or approval refuses them. Nothing is revoked, and
 //! their next single sign-on enables them again.

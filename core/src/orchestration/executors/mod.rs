@@ -7,7 +7,6 @@
 //! the attempt's lease is live, and does nothing else.
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod agents;
 #[cfg(feature = "store")]
 mod error;
@@ -24,23 +23,19 @@ pub mod liveness;
 #[cfg(feature = "store")]
 mod liveness_store;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod profiles;
 #[cfg(feature = "store")]
 pub mod readers;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod reports;
 mod rules;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod self_tests;
 #[cfg(feature = "store")]
 mod self_tests_store;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod startup;
 #[cfg(feature = "store")]
 pub(crate) mod startup_rules;
@@ -49,7 +44,6 @@ mod store;
 #[cfg(feature = "store")]
 pub mod trade;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod warm;
 
 #[cfg(feature = "store")]

@@ -38,7 +38,6 @@ const NONCE_CHARS_MIN: usize = 32;
 
 /// Redeems a ticket for its bundle, if the executor has reported the required capabilities. A caller that cannot prove
 /// its identity learns nothing about the task. The same ticket and nonce return the same token again.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn redeem(
     deps: &Deps,

@@ -4,14 +4,10 @@
 //! Invariants: the number of queries does not depend on the number of workspaces. A workspace-scoped API key learns
 //! nothing about other workspaces.
 
-#[doc(hidden)]
 pub mod approvals;
 mod evidence;
-#[doc(hidden)]
 pub mod health;
-#[doc(hidden)]
 pub mod last_runs;
-#[doc(hidden)]
 pub mod lists;
 mod model;
 mod rules;
@@ -19,8 +15,6 @@ pub mod service;
 mod status;
 mod store;
 
-#[doc(hidden)]
 pub use model::{AssessedWorkspace, Assessment, FleetHealth, Health, HealthReason, HealthStatus};
 pub use model::{HaltedRollout, LastRun, OverviewCounts, Sample, UnitOverview, WorkspaceView};
-#[doc(hidden)]
 pub use status::{WorkspaceCondition, WorkspaceStatus, WorkspaceStatusCode};

@@ -16,8 +16,7 @@ pub(super) const RETRY_LATER: Duration = Duration::from_secs(3600);
 /// The item under which the failure of a whole sweep is recorded.
 const WHOLE_SWEEP: &str = "";
 
-/// Internal. How many items and whole sweeps are failing, other than with an external error.
-#[doc(hidden)]
+/// How many items and whole sweeps are failing, other than with an external error.
 pub async fn count_failures(deps: &Deps) -> Result<i64, DbError> {
     store::count(&deps.db.conn().await?).await
 }

@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 
 use self::failures::RETRY_LATER;
-#[doc(hidden)]
 pub use self::failures::count_failures;
 pub(crate) use self::failures::{Failures, RETRY_SOON};
 pub(crate) use self::store::{Failure, oldest_failures};
@@ -41,7 +40,6 @@ pub struct SweepReport {
 /// Runs the sweeps one after the other, and the retention sweeps only if they are due. A failed sweep does not stop the
 /// others: the next tick finds what it left. The order matters only for speed: executors' statuses are read before
 /// leases are evaluated, and leases before unwanted executors are stopped.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<SweepReport> {
     let is_retention_due = pace.claim_retention(Instant::now());
@@ -55,16 +53,14 @@ pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<S
     reports
 }
 
-/// Internal. Every sweep with its name, not yet started, so that a benchmark can measure each.
+/// Every sweep with its name, not yet started, so that a benchmark can measure each.
 #[cfg(feature = "testing")]
-#[doc(hidden)]
 pub fn each<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<(&'static str, Work<'a>)> {
     all(deps, launcher).into_iter().map(|sweep| (sweep.name, sweep.work)).collect()
 }
 
-/// Internal. Records when a process last ran the retention sweeps. They have no deadline, so a reconciler that ticks
+/// Records when a process last ran the retention sweeps. They have no deadline, so a reconciler that ticks
 /// every second still runs them only about once a minute.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Pace {
     retention_at: Mutex<Option<Instant>>,

@@ -130,13 +130,11 @@ impl LocalLauncher {
     }
 
     /// Adds the deployment's executor profiles.
-    #[doc(hidden)]
     pub fn with_profiles(self, profiles: &Profiles) -> Result<Self, InvalidProfiles> {
         Ok(Self { profiles: profiles.definitions()?, ..self })
     }
 
     /// The absolute path of the `configured` executor, or of the one beside this program. Fails unless it starts.
-    #[doc(hidden)]
     pub fn find_program(configured: Option<&str>) -> io::Result<PathBuf> {
         let program = match configured {
             Some(path) => std::path::absolute(path)?,
@@ -169,7 +167,6 @@ impl LocalLauncher {
     }
 
     /// The directories with unsaved state of the executors that have ended, except those with these handles.
-    #[doc(hidden)]
     pub fn unsaved_states(&self, except: &[String]) -> Vec<PathBuf> {
         let entries = std::fs::read_dir(&self.run_directory).into_iter().flatten().flatten();
         let is_wanted = |attempt: &Path| {

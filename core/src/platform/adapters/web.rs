@@ -267,8 +267,7 @@ pub(crate) fn said(host: &str, error: &reqwest::Error) -> WebError {
     unconnected(host, error)
 }
 
-/// Internal. A failed connection, with its cause.
-#[doc(hidden)]
+/// A failed connection, with its cause.
 pub fn unconnected(host: &str, error: &(dyn Error + 'static)) -> WebError {
     let cause = plumbline_http::root_cause(error);
     if is_distrust(error) {

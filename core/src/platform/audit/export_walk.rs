@@ -101,7 +101,6 @@ impl ExportWalk {
     }
 
     /// How many of the entries so far are newer than the checkpoint. Only their hash chain protects them.
-    #[doc(hidden)]
     pub fn unsigned_entries(&self) -> i64 {
         self.found.entries - self.signed
     }

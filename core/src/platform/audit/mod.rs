@@ -51,7 +51,6 @@ pub(crate) use rules::canonical_json;
 pub use rules::{ChainWalk, Draft, Fault, Fields, Link, link_hash};
 #[cfg(feature = "store")]
 pub use signing::LocalSigner;
-#[doc(hidden)]
 pub use views::{AcknowledgedRestore, CheckpointRange, VerificationPage};
 pub use views::{
     Broken, BrokenCheckpoint, Chains, CheckpointBody, CheckpointView, EntryPage, EntryView, Export,

@@ -17,7 +17,6 @@ use crate::platform::teams::managers;
 pub use super::checkpoints::checkpoint;
 pub use super::export::{chains, export};
 pub(crate) use super::losses::unacknowledged_losses;
-#[doc(hidden)]
 pub use super::verification::verify_page;
 
 /// Appends an entry to its chain. In a transaction, call it last: it locks the chain's head until the transaction ends.
@@ -57,7 +56,6 @@ pub async fn record_read(query: &impl Query, entry: &Entry, period: Duration) ->
 }
 
 /// The conditions that the released [`Filter`] lacks.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Selection {
     /// One chain. The scope of a single business unit takes precedence.
@@ -68,7 +66,6 @@ pub struct Selection {
 
 /// The entries of the caller's scope, newest first: a unit's member sees the unit's chain, a superadmin in all units
 /// sees every chain, the platform's included. Entries are redacted for callers without `Permission::ReadAudit`.
-#[doc(hidden)]
 pub async fn list_selected(
     deps: &Deps,
     ctx: &Ctx,

@@ -151,7 +151,6 @@ impl Verification {
 /// listed on one page only. `ok` is false until the last page, where it covers all pages.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = Verification)]
-#[non_exhaustive]
 pub struct VerificationPage {
     /// The result so far.
     #[serde(flatten)]
@@ -168,7 +167,6 @@ pub struct VerificationPage {
 
 /// Database restore that was acknowledged with `plumb admin after-restore`.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[non_exhaustive]
 pub struct AcknowledgedRestore {
     /// Time of the acknowledgment.
     pub acknowledged_at: DateTime<Utc>,

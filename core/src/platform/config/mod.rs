@@ -26,13 +26,11 @@ mod tests;
 #[cfg(feature = "store")]
 mod values;
 mod views;
-#[doc(hidden)]
 pub mod warnings;
 
 pub use error::ConfigError;
 pub use integrations::{INTEGRATIONS, Integration};
 pub use model::{Fallback, Kind, Level, Retention, SecretShape, Setting, TextShape, TimeUnit, Value};
-#[doc(hidden)]
 pub use overrides::AwsPrincipals;
 pub use overrides::{OverrideError, Overrides};
 pub use role_mapping::{Granted, MappingError, RoleMapping};

@@ -26,23 +26,18 @@ pub enum OverrideError {
 pub struct Overrides {
     values: BTreeMap<&'static str, Given>,
     /// The deployment's executor profiles.
-    #[doc(hidden)]
     pub profiles: Profiles,
     /// How many executors are launched ahead of their task.
-    #[doc(hidden)]
     pub warm_executors: u8,
     /// The installation's own IAM roles.
-    #[doc(hidden)]
     pub aws_principals: AwsPrincipals,
     /// Where AWS's prices are downloaded from, unless the deployment has turned that off.
-    #[doc(hidden)]
     pub aws_prices_url: Option<String>,
 }
 
 /// The ARNs of the IAM roles that assume the roles of AWS accounts without access keys. Only trust policies show them.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[doc(hidden)]
 pub struct AwsPrincipals {
     /// The executors' task role, which assumes both roles.
     pub executor: Option<String>,

@@ -161,7 +161,6 @@ pub async fn update_integration(
 }
 
 /// Validates a field of an integration. Returns the value as it would be stored, or null for a secret.
-#[doc(hidden)]
 pub fn check_field(
     deps: &Deps,
     setting: &'static Setting,

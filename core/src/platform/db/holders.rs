@@ -27,8 +27,7 @@ tokio::task_local! {
     static INVOCATION: Arc<Semaphore>;
 }
 
-/// Internal. Marks `work` as one invocation of a function. In tests, its concurrent parts take turns with one connection.
-#[doc(hidden)]
+/// Marks `work` as one invocation of a function. In tests, its concurrent parts take turns with one connection.
 pub fn invocation<F: Future>(work: F) -> impl Future<Output = F::Output> {
     INVOCATION.scope(Arc::new(Semaphore::new(1)), work)
 }

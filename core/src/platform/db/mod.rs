@@ -18,7 +18,6 @@ pub mod testing;
 
 pub use connect::{Connect, Db, PgMode};
 pub use error::DbError;
-#[doc(hidden)]
 pub use holders::invocation;
 pub use migrate::{MIGRATIONS, Migration, migrate, pending_migrations};
 pub use param::Param;

@@ -29,8 +29,7 @@ pub fn checked_after(connect: &Connect, idle_before_check: Duration) -> Result<D
     Db::build(connect, tokio_postgres::NoTls, idle_before_check)
 }
 
-/// Internal. The same pool for a test's own statements, which may hold several connections, for example to script a race.
-#[doc(hidden)]
+/// The same pool for a test's own statements, which may hold several connections, for example to script a race.
 pub fn unchecked(db: &Db) -> Db {
     let mut db = db.clone();
     db.holders = None;

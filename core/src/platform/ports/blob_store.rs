@@ -10,7 +10,6 @@ use crate::formats::digest::{Sha256Digest, Sha256Hasher};
 use crate::formats::protocol::Presigned;
 
 /// The largest object that is accepted from a staging key.
-#[doc(hidden)]
 pub const STAGED_BYTES_MAX: u64 = 100 << 20;
 
 /// What an upload URL is good for: exactly these bytes under exactly this key.
@@ -78,7 +77,6 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
 
     /// Writes an object whether or not its key exists, without a conditional write. A failure may leave no object. A store
     /// that wraps another must forward the call.
-    #[doc(hidden)]
     async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
         self.delete(key).await?;
         match self.put(key, bytes, content_type).await {
@@ -98,7 +96,6 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
     async fn head(&self, key: &str) -> Result<Option<BlobHead>, BlobError>;
 
     /// The size from [`head`](Self::head), for a store in which the digest is expensive.
-    #[doc(hidden)]
     async fn size(&self, key: &str) -> Result<Option<u64>, BlobError> {
         Ok(self.head(key).await?.map(|head| head.size_bytes))
     }
@@ -132,7 +129,6 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
     ///
     /// The object is untrusted, can exceed [`STAGED_BYTES_MAX`], and can be replaced until the URL expires. Read it once,
     /// use only what was read, and delete it. A store that wraps another must forward the call.
-    #[doc(hidden)]
     async fn presign_staging_put(&self, _key: &str, _age: Duration) -> Result<Presigned, BlobError> {
         Err(BlobError::Refused("this store accepts only uploads with a checksum".into()))
     }

@@ -50,7 +50,6 @@ pub enum LaunchError {
 
 impl LaunchError {
     /// The refusal of a launcher that has no profile of this name.
-    #[doc(hidden)]
     pub fn unknown_profile(profile: &str) -> Self {
         Self::Refused(format!(
             "the launcher does not know the executor profile `{profile}`; run it with the server's version and the \
@@ -82,7 +81,6 @@ pub trait Launcher: Send + Sync + std::fmt::Debug {
 
     /// Changes with the image and settings that [`launch`](Self::launch) uses, so that warm executors are replaced. Only
     /// its digest is stored.
-    #[doc(hidden)]
     fn revision(&self) -> String {
         String::new()
     }
@@ -105,7 +103,6 @@ pub trait Launcher: Send + Sync + std::fmt::Debug {
 
     /// Why the program of an executor that is [`ExecutorFate::Running`] is not running, in the platform's words. `None` if
     /// it runs, or if the platform starts programs at once.
-    #[doc(hidden)]
     async fn pending_reason(&self, _handle: &str) -> Result<Option<String>, LaunchError> {
         Ok(None)
     }

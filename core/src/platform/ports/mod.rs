@@ -10,7 +10,6 @@ mod token_signer;
 mod waker;
 
 pub use crate::formats::caller_identity::{CallerArn, CallerIdentity, IdentityError};
-#[doc(hidden)]
 pub use blob_store::STAGED_BYTES_MAX;
 pub use blob_store::{
     BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, check_key, holds, settle,

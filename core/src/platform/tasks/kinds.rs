@@ -69,7 +69,6 @@ macro_rules! kinds {
 
         /// The work that a task does. [`TaskKind`] is released and cannot grow, so a newer job is stored under an existing
         /// kind, with a marker in its payload.
-        #[doc(hidden)]
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Job {
             $($kind,)*

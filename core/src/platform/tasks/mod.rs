@@ -23,7 +23,6 @@ mod model;
 #[cfg(feature = "store")]
 pub mod operators;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod pools;
 #[cfg(feature = "store")]
 mod pools_store;
@@ -43,12 +42,10 @@ pub(crate) mod waits;
 #[cfg(feature = "store")]
 mod waits_store;
 
-#[doc(hidden)]
 pub use kinds::Job;
 #[cfg(feature = "store")]
 pub(crate) use kinds::Subject;
 pub use kinds::TaskKind;
-#[doc(hidden)]
 pub use model::TaskDetail;
 pub use model::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,

@@ -197,7 +197,6 @@ pub struct ClaimedTask {
 
 impl ClaimedTask {
     /// The work to do.
-    #[doc(hidden)]
     pub fn job(&self) -> Job {
         Job::parse(self.kind, &self.payload)
     }
@@ -283,7 +282,6 @@ pub struct TaskView {
 }
 
 /// Background task.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = TaskView)]
 pub struct TaskDetail {

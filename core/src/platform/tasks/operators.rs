@@ -11,7 +11,6 @@ use crate::platform::db::Tx;
 use crate::platform::page::{Page, PageRequest};
 
 /// Live and finished tasks, newest first.
-#[doc(hidden)]
 pub async fn list_detailed(
     deps: &Deps,
     ctx: &Ctx,
@@ -25,7 +24,6 @@ pub async fn list_detailed(
 }
 
 /// One task. Whoever asked for a short task may read it without being an operator.
-#[doc(hidden)]
 pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskDetail, TaskError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
@@ -42,7 +40,6 @@ pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskDeta
 }
 
 /// A dead letter's work once more: a new task, linked to the old one. The caller wakes the worker.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn replay_detailed(
     tx: &Tx<'_>,

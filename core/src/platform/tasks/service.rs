@@ -192,7 +192,6 @@ pub async fn give_back(tx: &Tx<'_>, lease: Lease, delay: Duration, why: &str) ->
 }
 
 /// Adds fields to the payload that later attempts get.
-#[doc(hidden)]
 pub async fn record_progress(db: &Db, lease: Lease, fields: &Value) -> Result<(), FailedAttempt> {
     store::extend_payload(&db.conn().await.map_err(database)?, lease, fields).await.map_err(database)
 }

@@ -11,7 +11,6 @@ mod extras;
 mod inputs;
 mod model;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod namespaces;
 #[cfg(feature = "store")]
 mod namespaces_store;
@@ -30,13 +29,11 @@ pub mod service;
 pub(crate) mod store;
 #[cfg(test)]
 mod tests;
-#[doc(hidden)]
 pub mod warnings;
 
 pub use crate::formats::catalog::{ChartTarget, Module};
 #[cfg(feature = "store")]
 pub use error::CatalogError;
-#[doc(hidden)]
 pub use inputs::{InputField, input_fields};
 pub use inputs::{Inputs, merge};
 pub use model::{
@@ -45,7 +42,6 @@ pub use model::{
 };
 pub use placeholders::{Placeholders, secret_names};
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use plan::{CatalogPlan, InstanceEffect, InstanceGroup};
 pub use rules::{compare, parse, placed, targets};
 #[cfg(feature = "store")]

@@ -77,7 +77,6 @@ pub(crate) async fn find_in_history(
 
 /// What applying a file would do. Changes nothing.
 #[plumbline_macros::boxed]
-#[doc(hidden)]
 pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let (file, extras) = rules::parse_all(&new.catalog)?;
@@ -88,7 +87,6 @@ pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPla
 
 /// Makes a file the catalog. Instances follow by themselves, as their rollouts allow.
 #[plumbline_macros::boxed]
-#[doc(hidden)]
 pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let (file, extras) = rules::parse_all(&new.catalog)?;

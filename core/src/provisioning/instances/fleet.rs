@@ -15,7 +15,6 @@ use crate::provisioning::catalog::RolloutState;
 const ATTENTION_MAX: i64 = 100;
 
 /// Operator overview of all instances across business units.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = Fleet)]
 pub struct AssessedFleet {
@@ -48,7 +47,6 @@ struct AssessedService {
 }
 
 /// [`get`] with the status of each service, and the instances that need attention.
-#[doc(hidden)]
 pub async fn assess(deps: &Deps, ctx: &Ctx) -> Result<AssessedFleet, InstanceError> {
     let Fleet { services, unknown_releases, unseen_clusters, retained_volumes } = get(deps, ctx).await?;
     let mut problems = fleet_store::problems(&deps.db.conn().await?).await?;

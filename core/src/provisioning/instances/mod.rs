@@ -15,7 +15,6 @@ mod changes;
 #[cfg(feature = "store")]
 mod changes_store;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod comparisons;
 #[cfg(feature = "store")]
 mod comparisons_store;
@@ -40,7 +39,6 @@ pub mod fleet;
 #[cfg(feature = "store")]
 mod fleet_store;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod gates;
 #[cfg(feature = "store")]
 mod gates_store;
@@ -52,7 +50,6 @@ mod health_store;
 mod holds;
 mod lifecycle;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod live;
 #[cfg(feature = "store")]
 mod live_store;
@@ -76,7 +73,6 @@ mod notices;
 #[cfg(feature = "store")]
 pub mod observations;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod outputs;
 #[cfg(feature = "store")]
 mod outputs_store;
@@ -108,7 +104,6 @@ mod volumes_store;
 pub(crate) mod wishes;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use actions::ActionError;
 #[cfg(feature = "store")]
 pub use error::InstanceError;
@@ -120,7 +115,6 @@ pub use model::{
 #[cfg(feature = "store")]
 pub(crate) use rules::namespace;
 pub use rules::{lifetime, release_name, way_to_deleting};
-#[doc(hidden)]
 pub use views::{
     ChangeRequest, ForceMode, InstanceAction, InstanceAttention, InstanceFilter, InstanceOverview,
     NamedDetail, NamedInstance, NewInstancePreview, OrderRequest, SecretDelivery,

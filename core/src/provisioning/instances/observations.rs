@@ -27,7 +27,6 @@ pub struct Observed {
 
 /// Sets the health of the cluster's ready instances that have no task and no newer report. One that is not down is healthy if
 /// its release is in `checked` (`None`: all are). Stops reporting the volumes that were retained before `began_at` and are gone.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn record_checked(
     deps: &Deps,

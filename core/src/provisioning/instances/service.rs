@@ -5,11 +5,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-#[doc(hidden)]
 pub use super::changes::{change, preview, withdraw};
-#[doc(hidden)]
 pub use super::deletions::{cancel_deletion, force_deletion, start_deletion};
-#[doc(hidden)]
 pub use super::holds::set_hold;
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
@@ -36,7 +33,6 @@ const EVENTS_MAX: i64 = 50;
 const REFRESH: ActionName = ActionName("instance.refresh");
 
 /// Orders an instance: its row and the task that builds it, in the caller's transaction.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn order(
     tx: &Tx<'_>,
@@ -101,7 +97,6 @@ pub async fn order(
 }
 
 /// One instance, with its events and masked outputs.
-#[doc(hidden)]
 pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDetail, InstanceError> {
     ctx.require(Permission::Read)?;
     let mut conn = deps.db.conn().await?;
@@ -127,7 +122,6 @@ pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDet
 }
 
 /// The instances of the scope, newest first.
-#[doc(hidden)]
 pub async fn search(
     deps: &Deps,
     ctx: &Ctx,
@@ -148,7 +142,6 @@ pub async fn search(
 }
 
 /// The newest instances with a problem: of every business unit for a superadmin, and none for a workspace-scoped key.
-#[doc(hidden)]
 pub async fn needing_attention(
     deps: &Deps,
     ctx: &Ctx,
@@ -180,7 +173,6 @@ pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOu
 }
 
 /// Checks the health, and reads and delivers the outputs again.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
     deps.db
@@ -200,7 +192,6 @@ pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInst
 }
 
 /// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn reinstall(
     tx: &Tx<'_>,

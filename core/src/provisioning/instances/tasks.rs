@@ -76,7 +76,6 @@ pub(crate) async fn needs_extras(query: &impl Query, task: &ClaimedTask) -> Resu
 }
 
 /// What the released order cannot specify.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn extras(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceExtras, InstanceError> {
     let conn = deps.db.conn().await?;
@@ -229,7 +228,6 @@ pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> 
 }
 
 /// [`done`] with the live state.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn report_result(
     deps: &Deps,

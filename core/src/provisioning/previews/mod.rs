@@ -5,7 +5,6 @@
 
 mod model;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod samples;
 #[cfg(feature = "store")]
 pub mod service;
@@ -15,6 +14,5 @@ mod store;
 mod tests;
 
 pub use crate::formats::shapes::Shape;
-#[doc(hidden)]
 pub use model::{InstancePreview, PreviewDetail, PreviewFinding};
 pub use model::{Preview, PreviewGroup};

@@ -36,7 +36,6 @@ pub struct PreviewGroup {
 
 /// A preview with the findings of the scan and policy gates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[non_exhaustive]
 #[schema(as = Preview)]
 pub struct PreviewDetail {
     /// The preview.
@@ -52,7 +51,6 @@ pub struct PreviewDetail {
 
 /// A gate finding in the previewed upgrades of a service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[non_exhaustive]
 pub struct PreviewFinding {
     /// Name of the catalog service.
     pub service_type: String,

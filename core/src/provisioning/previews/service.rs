@@ -62,7 +62,6 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: PreviewId) -> Result<Preview, Catal
 }
 
 /// [`get`] with the findings of the gates.
-#[doc(hidden)]
 pub async fn get_detail(deps: &Deps, ctx: &Ctx, id: PreviewId) -> Result<PreviewDetail, CatalogError> {
     let preview = get(deps, ctx, id).await?;
     let conn = deps.db.conn().await?;
@@ -111,7 +110,6 @@ pub(crate) async fn create_own(
 }
 
 /// The preview of a tenant's update.
-#[doc(hidden)]
 pub async fn get_own(
     deps: &Deps,
     ctx: &Ctx,

@@ -44,7 +44,6 @@ pub struct ResourceView {
 }
 
 /// A resource in the latest indexed state of a workspace, with its status.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ListedResource {
     /// The resource.
@@ -102,7 +101,6 @@ impl Search {
     }
 
     /// Limits the search to one address.
-    #[doc(hidden)]
     pub fn at(self, address: Option<String>) -> Self {
         // The index stores addresses without NUL.
         Self { address: address.map(|address| address.replace('\0', "")), ..self }

@@ -7,7 +7,6 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::page::{Page, PageRequest};
 
 /// The resources of all workspaces that the caller can read, most recently indexed first, each with its status.
-#[doc(hidden)]
 pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
@@ -22,7 +21,6 @@ pub async fn list(
 
 /// How many workspaces in the scope of a search have a current state that is not, or not completely, in the index, and
 /// how many of those are not indexed yet.
-#[doc(hidden)]
 pub async fn count_unsearched(deps: &Deps, ctx: &Ctx, search: &Search) -> Result<(i64, i64), ResourceError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;

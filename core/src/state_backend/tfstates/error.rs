@@ -144,7 +144,6 @@ pub enum StateError {
 
 /// Another workspace has the state that a user wants to make current. The text is "the workspace NAME", or "another
 /// workspace" for a caller who cannot read it.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum StateHeld {
     /// It has the same lineage and manages the same resources.
@@ -182,7 +181,6 @@ impl From<StateHeld> for StateError {
 }
 
 /// Why an adoption failed. Unlike the released [`StateError`], it can name the workspace that has the state.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum AdoptionError {
     /// Another workspace has the state.
@@ -200,7 +198,6 @@ impl From<DbError> for AdoptionError {
 }
 
 /// Why a use case that needs a managed state failed. The released [`StateError`] has no variant for an external state.
-#[doc(hidden)]
 #[derive(Debug, thiserror::Error)]
 pub enum StateAccessError {
     /// Plumbline has only a copy of the state.

@@ -11,9 +11,7 @@ mod adoption;
 mod body;
 mod contents;
 mod counted;
-#[doc(hidden)]
 pub mod details;
-#[doc(hidden)]
 pub mod exports;
 mod model;
 #[cfg(feature = "store")]
@@ -40,13 +38,11 @@ pub use contents::{Addresses, StateDiff, StateOutput, StateOutputs, Unreadable, 
 #[cfg(feature = "store")]
 pub use error::StateError;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use error::{AdoptionError, StateAccessError, StateHeld};
 pub use model::{
     BadLock, LockInfo, LockView, LockWaiter, QuarantinedStateView, StateConsumer, StateHead,
     StateVersionView, StateWrites,
 };
-#[doc(hidden)]
 pub use pins_view::{ExternalStateView, UnacceptedBackend};
 pub use rules::{
     HeldBy, Lock, QuarantineReason, RefuseReason, Verdict, Write, WriteFence, judge_content, judge_write,

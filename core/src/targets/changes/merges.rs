@@ -11,7 +11,6 @@ use crate::targets::discovery::key;
 impl Remote<'_> {
     /// The changes of a merged pull request that still hold at the tip of `branch`, and a commit of that branch that has the
     /// removed code. Of a fast-forward, only the last commit is read.
-    #[doc(hidden)]
     pub async fn examine_merge(
         &self,
         branch: &str,

@@ -23,11 +23,9 @@ use crate::platform::adapters::{BareClone, Blob, Git, GitError, GitLogin};
 use crate::targets::discovery::comparison::service::compare;
 use crate::targets::discovery::key;
 
-#[doc(hidden)]
 pub use crate::targets::discovery::comparison::model::{
     Estate, ImportWarning, Move, NewStack, Relocation, StackChanges,
 };
-#[doc(hidden)]
 pub use uncovered::{Uncovered, UncoveredKind};
 pub(crate) use workflows::Workflow;
 
@@ -72,7 +70,6 @@ pub struct Comparison {
 }
 
 /// A [`Comparison`], and the changed code that no workspace covers.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Examined {
     /// The affected workspaces.
@@ -140,7 +137,6 @@ impl Remote<'_> {
 
     /// [`Self::compare`], and the changed root modules and charts that are neither a spec's working directory nor one of
     /// `known_dirs`. With an `estate`, also the changes of its stacks; the caller must then hold no database connection.
-    #[doc(hidden)]
     pub async fn examine(
         &self,
         base_branch: &str,

@@ -11,9 +11,7 @@ pub mod clusters;
 pub mod gcp;
 mod model;
 mod rules;
-#[doc(hidden)]
 pub mod trust;
-#[doc(hidden)]
 pub mod warnings;
 
 #[cfg(feature = "store")]

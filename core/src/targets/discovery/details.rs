@@ -17,7 +17,6 @@ use crate::targets::workspaces::variants::Variant;
 const EXAMPLES_MAX: usize = 5;
 
 /// Result of a discovery task.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct DiscoveryOutcome {
     /// Normalized repository URL.
@@ -49,7 +48,6 @@ pub struct DiscoveryOutcome {
 }
 
 /// Result of an import task, with the number of failures.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct ImportOutcome {
     /// Workspaces that were created.
@@ -72,7 +70,6 @@ pub struct ImportOutcome {
 }
 
 /// The dependencies that an import set for an existing workspace.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct UpdatedDependencies {
     /// ID of the workspace.
@@ -86,7 +83,6 @@ pub struct UpdatedDependencies {
 }
 
 /// A directory that could become a workspace, with all of its settings.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct CandidateDetail {
     #[serde(flatten)]
@@ -146,7 +142,6 @@ impl From<Candidate> for CandidateDetail {
 }
 
 /// A grant or rule that covers workspaces of an import.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct ImportGain {
     #[serde(flatten)]
@@ -173,7 +168,6 @@ impl ImportGain {
 }
 
 /// A workspace created by an import, with all of its settings.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct ImportedWorkspaceDetail {
     #[serde(flatten)]
@@ -188,7 +182,6 @@ pub struct ImportedWorkspaceDetail {
 }
 
 /// Settings from an Atlantis project or an import entry.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, Serialize, utoipa::ToSchema)]
 pub struct ProjectSettings {
     /// The project's name in `atlantis.yaml`, or `DIR:WORKSPACE` if it has none.
@@ -243,7 +236,6 @@ pub struct ProjectSettings {
 }
 
 /// An Atlantis configuration file.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct AtlantisFile {
     /// Path in the repository.
@@ -253,7 +245,6 @@ pub struct AtlantisFile {
 }
 
 /// An existing workspace whose directory is missing on its branch.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, serde::Deserialize, utoipa::ToSchema)]
 pub struct MovedWorkspace {
     /// Name of the workspace.

@@ -12,7 +12,6 @@ mod backend_files;
 #[cfg(feature = "store")]
 pub(super) mod comparison;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod declarations;
 #[cfg(feature = "store")]
 mod dependencies;
@@ -67,7 +66,6 @@ mod var_file_owners;
 mod var_files;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use details::{
     AtlantisFile, CandidateDetail, DiscoveryOutcome, ImportGain, ImportOutcome, ImportedWorkspaceDetail,
     MovedWorkspace, ProjectSettings, UpdatedDependencies,
@@ -75,24 +73,19 @@ pub use details::{
 #[cfg(feature = "store")]
 pub(crate) use environments::contradicts;
 pub(crate) use environments::{names_environment, without_environments};
-#[doc(hidden)]
 pub use inputs::{NeedInput, NeededAccount, NeededState, NeededVariable};
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,
 };
-#[doc(hidden)]
 pub use names::environment_named;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use needs::{Declarations, DeclaredVariable, Need, ProposedSettings, Readiness};
 #[cfg(feature = "store")]
 pub(crate) use observations::CheckGroup;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use observations::{CheckedState, StatePresence};
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use requests::{DiscoverBody, EntryBody, ImportBody};
 pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};
 #[cfg(feature = "store")]

@@ -16,7 +16,6 @@ use crate::targets::workspaces::{Tool, WorkspaceKind};
 /// Request to scan a repository for workspaces.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 #[schema(as = DiscoverRequest)]
 pub struct DiscoverBody {
     /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
@@ -56,7 +55,6 @@ pub struct DiscoverBody {
 /// Request to import workspaces from a repository.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 #[schema(as = ImportRequest)]
 pub struct ImportBody {
     /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
@@ -105,7 +103,6 @@ pub struct ImportBody {
 /// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 #[schema(as = ImportEntry)]
 pub struct EntryBody {
     /// The directory in the repository.

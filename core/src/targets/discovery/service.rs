@@ -75,7 +75,6 @@ struct SealedLogin {
 }
 
 /// Queues the search for the candidates of a repository.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn start_discovery(
     tx: &Tx<'_>,
@@ -114,7 +113,6 @@ pub async fn start_discovery(
 }
 
 /// Queues the import of the named directories, or of all candidates.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn start_import(
     tx: &Tx<'_>,

@@ -23,7 +23,6 @@ mod port;
 mod wire;
 
 pub use model::{Account, Comment, CommitStatus, ForgePullRequest, StatusState};
-#[doc(hidden)]
 pub use model::{ForgeReview, MergeProgress, PastStatus};
 #[cfg(feature = "store")]
 pub use port::{Forge, ForgeError, Identity, Listing, Quota};

@@ -76,7 +76,6 @@ pub struct ForgeReview {
 }
 
 /// How far a merge that the forge has accepted has got.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MergeProgress {
     /// The forge is working on the request, which can still fail.
@@ -116,7 +115,6 @@ pub struct CommitStatus {
 }
 
 /// A status that was once set on a commit.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PastStatus {
     /// The name.

@@ -25,7 +25,6 @@ pub enum ForgeError {
 }
 
 /// The result of a poll.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Listing {
     /// As for [`Forge::pull_requests`]. Empty if nothing has changed since the poll that returned the ETag.
@@ -37,7 +36,6 @@ pub struct Listing {
 }
 
 /// The credential's request quota.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quota {
     /// Requests per period.
@@ -49,7 +47,6 @@ pub struct Quota {
 }
 
 /// Which repository a path leads to.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// The forge's ID, which outlasts renames and transfers.
@@ -100,7 +97,6 @@ pub trait Forge: Send + Sync {
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError>;
 
     /// [`Self::obstacles`], optionally without the checks that the target branch is known not to require.
-    #[doc(hidden)]
     async fn obstacles_with(
         &self,
         pull: &ForgePullRequest,
@@ -111,68 +107,57 @@ pub trait Forge: Send + Sync {
     }
 
     /// Where a status of this commit currently counts for the pull request. If it changes, statuses must be set again.
-    #[doc(hidden)]
     async fn status_scope(&self, _number: i64, _commit_sha: &str) -> Result<Option<String>, ForgeError> {
         Ok(None)
     }
 
     /// Sets a commit status where it counts for the pull request.
-    #[doc(hidden)]
     async fn set_pull_status(&self, _number: i64, status: &CommitStatus) -> Result<(), ForgeError> {
         self.set_status(status).await
     }
 
     /// The statuses of a commit, oldest first, including those that later ones have replaced.
-    #[doc(hidden)]
     async fn status_history(&self, _commit_sha: &str) -> Result<Vec<PastStatus>, ForgeError> {
         Ok(Vec::new())
     }
 
     /// [`Self::pull_requests`] as a conditional request. `etag` is from the last poll whose result was stored.
-    #[doc(hidden)]
     async fn poll(&self, since: Option<DateTime<Utc>>, _etag: Option<&str>) -> Result<Listing, ForgeError> {
         Ok(Listing { pulls: self.pull_requests(since).await?, etag: None, quota: None })
     }
 
     /// The approving reviews of users that were not dismissed, revoked or followed by a request for changes.
-    #[doc(hidden)]
     async fn approving_reviews(&self, _pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {
         Ok(Vec::new())
     }
 
     /// The present time on the forge's clock, at which the comment has its latest text.
-    #[doc(hidden)]
     async fn comment_time(&self, _number: i64, _id: i64) -> Result<DateTime<Utc>, ForgeError> {
         Err(ForgeError::Refused("this Git host does not report the time of a comment".into()))
     }
 
     /// Merges a pull request with a method that the repository allows, unless it has another head.
-    #[doc(hidden)]
     async fn merge(&self, _pull: &ForgePullRequest) -> Result<(), ForgeError> {
         Err(ForgeError::Refused("this Git host cannot merge pull requests".into()))
     }
 
     /// [`Self::merge`], through the target branch's merge queue if it has one.
-    #[doc(hidden)]
     async fn request_merge(&self, pull: &ForgePullRequest) -> Result<MergeProgress, ForgeError> {
         self.merge(pull).await.map(|()| MergeProgress::Merged)
     }
 
     /// Whether a pull request is in a merge queue.
-    #[doc(hidden)]
     async fn is_queued(&self, _number: i64) -> Result<bool, ForgeError> {
         Ok(false)
     }
 
     /// The lower-case paths of the owner's repositories with a pull request that was updated within `window`. `None` if the
     /// forge cannot name them all.
-    #[doc(hidden)]
     async fn active_repositories(&self, _window: Duration) -> Result<Option<Vec<String>>, ForgeError> {
         Ok(None)
     }
 
     /// The repository that this client's path leads to. `None` if the forge cannot tell.
-    #[doc(hidden)]
     async fn identify(&self) -> Result<Option<Identity>, ForgeError> {
         Ok(None)
     }

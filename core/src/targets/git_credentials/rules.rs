@@ -79,7 +79,6 @@ impl Settings {
     }
 
     /// The request with its host, path prefix, host keys and API URL as they would be stored. It needs no secret.
-    #[doc(hidden)]
     pub fn canonical(mut new: NewGitCredential) -> Result<NewGitCredential, InvalidField> {
         check_owners(&new)?;
         new.host = host("host", &new.host, new.kind.transport())?;

@@ -33,5 +33,4 @@ pub(crate) use rules::{state_check_subject, workspace_subject};
 #[cfg(feature = "store")]
 pub use signing::LocalTokenSigner;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use signing::publish_first_keys;

@@ -12,17 +12,14 @@ mod model;
 mod rules;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod checks;
 #[cfg(feature = "store")]
 pub mod copies;
 #[cfg(feature = "store")]
 pub mod effective;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod ignored_files;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod imports;
 #[cfg(feature = "store")]
 pub mod pins;
@@ -45,7 +42,6 @@ pub use model::{
     RunVariable, Variable, VariableCategory, VariableChange, VariableScope, VariableSet, VariableSetChange,
     VariableValue,
 };
-#[doc(hidden)]
 pub use rules::check_room;
 #[cfg(feature = "store")]
 pub(crate) use rules::check_secrecy;

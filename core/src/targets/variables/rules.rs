@@ -176,7 +176,6 @@ pub(super) fn check_description(description: Option<&str>) -> Result<(), Invalid
 
 impl NewVariable {
     /// Checks every field.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), InvalidVariable> {
         self.category.check(&self.key, self.value.as_str(), self.is_hcl)?;
         check_secrecy(&self.key, self.is_secret)?;
@@ -186,7 +185,6 @@ impl NewVariable {
 
 impl NewVariableSet {
     /// Checks every field.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), InvalidVariable> {
         let length = self.name.chars().count();
         let is_clean = !self.name.chars().any(char::is_control) && self.name.trim() == self.name;

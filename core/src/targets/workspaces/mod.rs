@@ -13,15 +13,12 @@ mod rules;
 pub(crate) mod stages;
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod assignments;
 #[cfg(feature = "store")]
 pub(crate) mod audiences;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod aws_profiles;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod backends;
 #[cfg(feature = "store")]
 mod backends_store;
@@ -39,7 +36,6 @@ pub mod drift;
 mod drift_store;
 #[cfg(feature = "store")]
 mod error;
-#[doc(hidden)]
 pub mod execution_modes;
 #[cfg(feature = "store")]
 pub mod facets;
@@ -58,23 +54,18 @@ pub mod imports;
 #[cfg(feature = "store")]
 mod imports_store;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod lookups;
 #[cfg(feature = "store")]
 mod lookups_store;
-#[doc(hidden)]
 pub mod option_table;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod options;
 #[cfg(feature = "store")]
 pub(crate) mod options_store;
 #[cfg(feature = "store")]
 mod placement;
-#[doc(hidden)]
 pub mod plan_starts;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod profiles;
 #[cfg(feature = "store")]
 pub(crate) mod proposals_store;
@@ -85,7 +76,6 @@ mod releases_store;
 #[cfg(feature = "store")]
 pub mod search;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod selections;
 #[cfg(feature = "store")]
 mod selections_store;
@@ -98,12 +88,9 @@ pub mod tasks;
 #[cfg(test)]
 mod tests;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod upload_modes;
-#[doc(hidden)]
 pub mod variants;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod writes;
 
 pub use crate::formats::fields::InvalidField;
@@ -114,7 +101,6 @@ pub use crate::formats::workspaces::{NewWorkspace, StateWrites, Tool, WorkspaceK
 #[cfg(feature = "store")]
 pub use error::WorkspaceError;
 pub(crate) use inputs::{check_terraform_workspace, check_var_files};
-#[doc(hidden)]
 pub use model::present;
 pub use model::{
     Blocked, DriftStatus, Locked, PathStatus, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceOrder,

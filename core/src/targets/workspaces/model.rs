@@ -192,7 +192,6 @@ pub struct WorkspaceChange {
 }
 
 /// Tells `null` (clear it) from an absent field (keep it).
-#[doc(hidden)]
 pub fn present<'de, D, T>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     D: Deserializer<'de>,

@@ -56,7 +56,6 @@ impl Settings {
     }
 
     /// Unless `needs_repository`, an empty `repo_url` is a workspace that runs only uploaded code.
-    #[doc(hidden)]
     pub fn validate_with(
         new: NewWorkspace,
         local: LocalRepos,

@@ -87,7 +87,6 @@ pub async fn request_branches(
 }
 
 /// Asks for what the code of a workspace declares. It is the result of the task.
-#[doc(hidden)]
 pub async fn request_declarations(
     tx: &Tx<'_>,
     deps: &Deps,

@@ -61,7 +61,6 @@ impl Watchdog {
     }
 
     /// Like [`Watchdog::check`], for a process that has no [`Deps`].
-    #[doc(hidden)]
     pub async fn check_on(&self, watched: &Watched<'_>, now: DateTime<Utc>) -> Result<(), WatchdogError> {
         let api_url = self.api_url.as_deref().unwrap_or(watched.public_url);
         let (api, database) =

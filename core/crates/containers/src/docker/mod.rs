@@ -81,7 +81,6 @@ impl DockerLauncher {
     }
 
     /// The names of this installation's containers that have run and ended.
-    #[doc(hidden)]
     pub async fn finished(&self) -> Result<Vec<String>, LaunchError> {
         self.list(&["exited", "dead"]).await
     }
@@ -99,14 +98,12 @@ impl DockerLauncher {
     }
 
     /// Removes a finished container with its volumes.
-    #[doc(hidden)]
     pub async fn remove(&self, name: &str) -> Result<(), LaunchError> {
         // `v` removes anonymous volumes only. Without `force`, the engine refuses to remove a running container.
         success(send(self.request(Method::DELETE, &format!("/containers/{name}?v=true"))).await?).map(drop)
     }
 
     /// A tar archive of the container's directory for unsaved state, if it has one.
-    #[doc(hidden)]
     pub async fn download_spool(&self, name: &str) -> reqwest::Result<Option<reqwest::Response>> {
         let request = self.request(Method::GET, &format!("/containers/{name}/archive?path={SPOOL}"));
         let response = request.timeout(DOWNLOAD_TIMEOUT).send().await?;

@@ -30,7 +30,6 @@ pub async fn serve_docker_launcher(stop: impl Future<Output = ()> + Send + 'stat
 
 impl DockerLauncher {
     /// Removes expired containers periodically. Never returns.
-    #[doc(hidden)]
     pub async fn clean_up(self: Arc<Self>) {
         loop {
             if let Err(error) = self.remove_expired(Utc::now()).await {

@@ -5,7 +5,6 @@ pub mod imports;
 mod listing;
 mod owners;
 
-#[doc(hidden)]
 pub use identity::DnsZones;
 pub use identity::{
     AssetIdentity, AssetKey, Claim, Identifiers, ManagedResource, ProjectIds, WorkspaceAccounts,

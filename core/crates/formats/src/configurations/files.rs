@@ -39,7 +39,6 @@ impl Module {
 }
 
 /// The configuration files of a directory by name, and those that could not be read.
-#[doc(hidden)]
 pub fn read_files(tool: &str, directory: &Path, root: &Path) -> io::Result<(Files, Vec<Unreadable>)> {
     let (mut files, mut unreadable, mut room) = (Vec::new(), Vec::new(), DIRECTORY_BYTES_MAX);
     for entry in std::fs::read_dir(directory)? {

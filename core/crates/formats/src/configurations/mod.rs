@@ -22,7 +22,6 @@ mod syntax;
 mod templates;
 #[cfg(test)]
 mod tests;
-#[doc(hidden)]
 pub mod tool_versions;
 mod uploads;
 mod upstreams;
@@ -31,51 +30,33 @@ mod versions;
 mod workspace_name;
 
 pub(crate) use arguments::Arguments;
-#[doc(hidden)]
 pub use arguments::ModuleFiles;
-#[doc(hidden)]
 pub use backend_files::{backend_file, is_backend_file};
-#[doc(hidden)]
 pub use cloud_blocks::retarget_cloud_block;
-#[doc(hidden)]
 pub use encryption::Encryption;
-#[doc(hidden)]
 pub use files::read_files;
 pub use files::resolve;
 pub use model::{
     Backend, Module, ModuleCall, RemoteState, Unreadable, is_automatic_var_file, is_configuration_file,
     is_var_file, tf_name,
 };
-#[doc(hidden)]
 pub use model::{is_location_setting, is_tool_directory};
-#[doc(hidden)]
 pub use outputs::{OutputBlock, output_blocks};
 pub(crate) use parser::parse_template;
-#[doc(hidden)]
 pub use parser::{SyntaxError, parse_body};
-#[doc(hidden)]
 pub use programs::Program;
 pub(crate) use provisioners::Provisioner;
-#[doc(hidden)]
 pub use provisioners::Provisioners;
-#[doc(hidden)]
 pub use redirects::{Redirect, redirect_readers};
 pub use reduction::backend_only;
-#[doc(hidden)]
 pub use requirements::{Argument, Assigned, Cloud, Provider, RequiredVariable, Requirements};
-#[doc(hidden)]
 pub use side_effects::find_program_type;
 pub use syntax::assigned_names;
-#[doc(hidden)]
 pub use syntax::parse_literals;
 pub(crate) use syntax::parse_native;
-#[doc(hidden)]
 pub use templates::parse_templates;
-#[doc(hidden)]
 pub use uploads::{is_dropped_from_upload, is_workspace_file};
-#[doc(hidden)]
 pub use upstreams::{StateIdentity, tfe_readers, upstream_reads};
-#[doc(hidden)]
 pub use variables::{VariableBlock, variable_blocks};
 pub use versions::VersionConstraint;
 pub(crate) use workspace_name::is_mentioned as mentions_workspace_name;

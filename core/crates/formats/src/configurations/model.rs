@@ -25,13 +25,11 @@ const LOCATION_SETTINGS: [&str; 14] = [
 ];
 
 /// Whether a backend setting is part of the state's location.
-#[doc(hidden)]
 pub fn is_location_setting(name: &str) -> bool {
     LOCATION_SETTINGS.contains(&name) || matches!(name, "address" | "workspaces" | "workspace_key_prefix")
 }
 
 /// Whether a directory with this name belongs to a tool, so that its code is not the repository's own.
-#[doc(hidden)]
 pub fn is_tool_directory(name: &str) -> bool {
     matches!(name, ".git" | ".terraform" | ".terragrunt-cache" | "node_modules")
 }
@@ -42,20 +40,17 @@ pub fn is_configuration_file(name: &str) -> bool {
 }
 
 /// Whether a path is named like a variable file.
-#[doc(hidden)]
 pub fn is_var_file(path: &str) -> bool {
     path.trim_end_matches(".json").ends_with(".tfvars")
 }
 
 /// Whether Terraform loads a file, given relative to the root module, without `-var-file`.
-#[doc(hidden)]
 pub fn is_automatic_var_file(file: &str) -> bool {
     let name = file.trim_start_matches("./").trim_end_matches(".json");
     name == "terraform.tfvars" || (name.ends_with(".auto.tfvars") && !name.contains('/'))
 }
 
 /// The name of the Terraform file that an OpenTofu file replaces.
-#[doc(hidden)]
 pub fn tf_name(name: &str) -> Option<String> {
     let (stem, is_tofu, is_json) = split(name)?;
     is_tofu.then(|| format!("{stem}.tf{}", if is_json { ".json" } else { "" }))
@@ -138,7 +133,6 @@ impl ModuleCall {
 
 impl Backend {
     /// Keeps the literal settings of a body in the JSON syntax.
-    #[doc(hidden)]
     pub fn new(kind: &str, body: &Value) -> Self {
         let mut settings = BTreeMap::new();
         syntax::literals("", body, &mut settings);
@@ -152,7 +146,6 @@ impl Backend {
     }
 
     /// The value of `terraform.workspace` that a `cloud` block sets. With the `remote` backend, it stays `default`.
-    #[doc(hidden)]
     pub fn cloud_workspace(&self) -> Option<&str> {
         self.settings.get("workspaces.name").filter(|_| self.kind == "cloud").map(String::as_str)
     }

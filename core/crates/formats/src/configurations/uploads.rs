@@ -19,14 +19,14 @@ const WORKSPACE_FILES: [&str; 7] = [
     "terraducktel.yml",
 ];
 
-/// Internal. Whether a run never sees this path of an upload: Git's data, the tools' caches and state files.
+/// Whether a run never sees this path of an upload: Git's data, the tools' caches and state files.
 pub fn is_dropped_from_upload(path: &Path) -> bool {
     let is_dropped = |part: &OsStr| DROPPED_DIRECTORIES.iter().any(|name| part.eq_ignore_ascii_case(name));
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     path.iter().any(is_dropped) || STATE_ENDINGS.iter().any(|ending| name.ends_with(ending))
 }
 
-/// Internal. Whether a directory with a file of this name can be the working directory of a workspace.
+/// Whether a directory with a file of this name can be the working directory of a workspace.
 pub fn is_workspace_file(name: &str) -> bool {
     is_configuration_file(name) || WORKSPACE_FILES.contains(&name)
 }

@@ -25,7 +25,6 @@ impl VersionConstraint {
     }
 
     /// Whether the text is a constraint that starts with an operator, and so cannot be a mistyped version.
-    #[doc(hidden)]
     pub fn is_explicit(text: &str) -> bool {
         OPERATORS.iter().any(|operator| text.starts_with(operator)) && Self::parse(text).is_some()
     }

@@ -25,7 +25,6 @@ pub fn arguments(plan_file: &str) -> [&str; 6] {
 }
 
 /// Checks the output of `infracost --version`. Version 2 is another program, whose `breakdown` prints no such JSON.
-#[doc(hidden)]
 pub fn check_version(stdout: &[u8]) -> Result<(), CostError> {
     let output = String::from_utf8_lossy(stdout);
     if output.split_whitespace().any(|word| word.trim_start_matches('v').starts_with("0.10.")) {
@@ -128,7 +127,6 @@ pub fn estimate(
 }
 
 /// [`estimate`], where the catalog's `free` types also apply to resources that Infracost does not know.
-#[doc(hidden)]
 pub fn estimate_with_catalogue(
     plan: &[u8],
     exit_code: Option<i32>,

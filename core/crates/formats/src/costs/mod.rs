@@ -4,7 +4,6 @@
 //! the budget gate can end one. A resource without a price is named with the reason, and is in no sum. Amounts are exact
 //! decimals, never floats.
 
-#[doc(hidden)]
 pub mod aws;
 mod catalogue;
 mod coverage;
@@ -22,11 +21,9 @@ mod rules;
 mod tests;
 
 pub use catalogue::{Catalogue, CatalogueError};
-#[doc(hidden)]
 pub use coverage::count_unpriced_changes;
 pub use decimal::{Decimal, NotADecimal};
 pub use estimate::estimate;
 pub use model::{CostError, CostReport, ResourceCost};
-#[doc(hidden)]
 pub use regions::{PricedPlan, RunRegions};
 pub use rules::findings;

@@ -166,13 +166,11 @@ impl GateResult {
     }
 
     /// Whether an executor up to 0.2.0 passed a Helm chart without scanning it. No other passed scan has a reason.
-    #[doc(hidden)]
     pub fn is_unscanned_pass(&self) -> bool {
         self.gate == GateKind::Scan && self.verdict == Verdict::Passed && self.reason.is_some()
     }
 
     /// Turns an [unscanned pass](Self::is_unscanned_pass) into a check that did not complete.
-    #[doc(hidden)]
     #[must_use]
     pub fn corrected(self) -> Self {
         if !self.is_unscanned_pass() {

@@ -2,7 +2,6 @@
 //!
 //! The API that the credential names is asked, and no other: its addresses are checked and pinned, redirects refused.
 
-#[doc(hidden)]
 pub mod cache;
 
 use std::net::SocketAddr;
@@ -96,7 +95,6 @@ pub async fn mint_within(
 }
 
 /// Like [`mint_within`], but reuses this process's token while it has at least ten minutes left.
-#[doc(hidden)]
 pub async fn reuse_or_mint(
     app: &AppKey,
     allow_private: bool,
@@ -112,7 +110,6 @@ pub async fn reuse_or_mint(
 }
 
 /// Whether a response reports a rate limit. GitHub uses 403 as well as 429.
-#[doc(hidden)]
 pub fn is_rate_limit(status: u16, headers: &HeaderMap, message: &str) -> bool {
     let is_exhausted = headers.get("x-ratelimit-remaining").is_some_and(|left| left == "0");
     let is_named = message.to_lowercase().contains("rate limit");
@@ -121,7 +118,6 @@ pub fn is_rate_limit(status: u16, headers: &HeaderMap, message: &str) -> bool {
 
 /// The JWT that mints tokens with other permissions. The forge client sends it over its own connection, so that those
 /// tokens never take the path of a clone token.
-#[doc(hidden)]
 pub fn app_jwt(app: &AppKey) -> Result<String, AppTokenError> {
     assertion(app, now_seconds())
 }

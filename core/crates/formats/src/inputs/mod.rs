@@ -20,12 +20,10 @@ mod tests;
 mod tree;
 mod units;
 
-#[doc(hidden)]
 pub use checkouts::files_read;
 pub use contents::{Contents, FILE_BYTES_MAX, Request};
 pub use globs::check_trigger_paths;
 pub use resolved::Inputs;
-#[doc(hidden)]
 pub use resolver::Reach;
 pub use resolver::{Progress, Resolver};
 pub use spec::InputSpec;

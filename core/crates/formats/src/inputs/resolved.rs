@@ -37,19 +37,16 @@ impl<'a> Inputs<'a> {
     }
 
     /// Whether the code of the spec at this position can declare environments or dependencies.
-    #[doc(hidden)]
     pub fn has_declarations(&self, at: usize) -> bool {
         self.declaring[at]
     }
 
     /// The positions of the specs whose working directory a Terragrunt stack generates.
-    #[doc(hidden)]
     pub fn generated(&self) -> &[usize] {
         &self.generated
     }
 
     /// The working directories that exist, with symlinks resolved. The root is the empty string.
-    #[doc(hidden)]
     pub fn real_directories(&self) -> &[String] {
         &self.directories
     }
@@ -82,7 +79,6 @@ impl<'a> Inputs<'a> {
 
     /// The hash of the inputs of the specs at `positions`, without the sorted `changed` paths and without the inputs that the
     /// same specs have in `base`. `None` if no input remains.
-    #[doc(hidden)]
     pub fn added_since(
         &self,
         base: Option<&Self>,

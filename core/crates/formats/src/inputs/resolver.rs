@@ -34,7 +34,6 @@ pub enum Progress<'a> {
 }
 
 /// What a survey found out about one directory.
-#[doc(hidden)]
 pub struct Reach<'a> {
     /// The directories that it uses as modules or charts, also indirectly. The root is the empty string.
     pub uses: Vec<(WorkspaceKind, String)>,
@@ -87,13 +86,11 @@ impl<'a, 's> Resolver<'a, 's> {
 
     /// For directories that need not be workspaces. It also follows charts without a release, and reports
     /// [`Reach::is_opaque`] instead of making the whole repository an input. Do not store its fingerprints.
-    #[doc(hidden)]
     pub fn survey(tree: &'a Tree, specs: &'s [InputSpec]) -> Self {
         Self { is_survey: true, ..Self::new(tree, specs) }
     }
 
     /// One per spec, once a survey is done.
-    #[doc(hidden)]
     pub fn reaches(&self) -> Vec<Reach<'a>> {
         let tree = self.tree;
         self.map_workspaces(|own, reached| Reach {

@@ -33,19 +33,16 @@ impl InputSpec {
     }
 
     /// The paths of its var files from the repository root.
-    #[doc(hidden)]
     pub fn var_file_paths(&self) -> Vec<String> {
         self.var_files.iter().filter_map(|file| self.path_of(file)).collect()
     }
 
     /// The path from the repository root of a file that is relative to the working directory.
-    #[doc(hidden)]
     pub fn path_of(&self, file: &str) -> Option<String> {
         join_lexically(&self.working_dir, file)
     }
 
     /// Adds the var files of the directory's other workspaces to `nested`. `files` is relative to the directory.
-    #[doc(hidden)]
     pub fn exclude_files(&mut self, files: &BTreeSet<String>) {
         let others = files.iter().filter(|file| {
             !file.starts_with("../") && !is_automatic_var_file(file) && !self.var_files.contains(file)

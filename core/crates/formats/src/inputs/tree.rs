@@ -76,19 +76,16 @@ impl Tree {
     }
 
     /// All entries below a directory, sorted. The root is the empty string.
-    #[doc(hidden)]
     pub fn entries_below(&self, directory: &str) -> &[Entry] {
         &self.entries[self.below(directory)]
     }
 
     /// Whether an entry has this path.
-    #[doc(hidden)]
     pub fn contains(&self, path: &str) -> bool {
         self.find(path).is_some()
     }
 
     /// The entry with this path.
-    #[doc(hidden)]
     pub fn get(&self, path: &str) -> Option<&Entry> {
         self.find(path).map(|at| &self.entries[at])
     }

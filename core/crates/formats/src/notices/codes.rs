@@ -1,7 +1,6 @@
 //! Every code of a notice, with its class. Codes are stored and published, so one is never renamed.
 
 /// What a notice means for the plan of its run.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
     /// The plan itself is in doubt, so that only a user may approve it.
@@ -29,9 +28,8 @@ macro_rules! notice_codes {
         internal { $($(#[$doc:meta])* $name:ident = $code:literal, $class:ident;)* }
     ) => {
         $($(#[$released_doc])* pub const $released: &str = $released_code;)*
-        $($(#[$doc])* #[doc(hidden)] pub const $name: &str = $code;)*
+        $($(#[$doc])* pub const $name: &str = $code;)*
 
-        #[doc(hidden)]
         pub const CODES: &[(&str, Class)] = &[$(($released, Class::$released_class),)* $(($name, Class::$class),)*];
     };
 }

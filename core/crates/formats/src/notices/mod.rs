@@ -210,13 +210,11 @@ fn survives(action: &Action, map: impl Fn(String) -> String) -> bool {
 }
 
 /// The released `warnings` field that has these notices as text.
-#[doc(hidden)]
 pub fn texts(notices: &[Notice]) -> Vec<String> {
     notices.iter().map(|notice| notice.summary.clone()).collect()
 }
 
 /// Serializes notices as their [`texts`].
-#[doc(hidden)]
 pub fn as_texts<S: serde::Serializer>(notices: &[Notice], serializer: S) -> Result<S::Ok, S::Error> {
     texts(notices).serialize(serializer)
 }
@@ -264,20 +262,17 @@ impl Notices {
     }
 
     /// Adds a warning ahead of those that do not doubt the plan, whatever the limits.
-    #[doc(hidden)]
     pub fn push_ahead(&mut self, notice: Notice) {
         let at = self.notices.partition_point(|other| other.rank() < notice.rank());
         self.notices.insert(at, notice.bounded());
     }
 
     /// Whether the list was full when it omitted a notice, so that the notice's code may be missing.
-    #[doc(hidden)]
     pub fn may_hide_codes(&self) -> bool {
         self.notices_omitted > 0 && self.notices.len() >= PER_SEVERITY_MAX
     }
 
     /// Whether an omitted notice may have this code.
-    #[doc(hidden)]
     pub fn may_omit(&self, code: &str) -> bool {
         let listed = self.notices.iter().filter(|notice| notice.code == code).count();
         self.may_hide_codes() || (self.notices_omitted > 0 && listed >= PER_CODE_MAX)

@@ -212,7 +212,6 @@ impl PageRange {
     }
 
     /// The JSON of each change of the page, from the bytes of its range.
-    #[doc(hidden)]
     pub fn lines<'a>(&self, bytes: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
         bytes.split(|byte| *byte == b'\n').skip(self.skip).take(self.take)
     }

@@ -30,35 +30,26 @@ pub use book::{BookUnreadable, INDEX_BYTES_MAX, PageRange, PlanBook, PlanIndex, 
 pub use changes::{AttributeChange, ChangeKind, PlanChange};
 pub use decode::PlanUnreadable;
 pub(crate) use decode::decode;
-#[doc(hidden)]
 pub use decode::parse_comparable;
 pub(crate) use diff::value_differences;
 pub use drift::{DriftType, PlanDrift, ResourceDrift, find_drift};
-#[doc(hidden)]
 pub use drift::{Restoration, RestoredAttribute, additions, find_restoration, is_local_file};
-#[doc(hidden)]
 pub use early::{EarlyActions, EarlyDiff, REASON_REFRESH};
 pub use effect::EffectBuilder;
-#[doc(hidden)]
 pub use effect::OUTPUTS_PART;
-#[doc(hidden)]
 pub use examination::Sources;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
-#[doc(hidden)]
 pub use redaction::MASK;
 pub use redaction::{Known, Scrub, SensitiveValues};
 pub(crate) use redaction::{MASK_CHANGED, is_secret_name};
-#[doc(hidden)]
 pub use redaction::{
     encoded_forms, is_common_word, secrets_in_plan, secrets_in_state, secrets_in_variables, yaml_and_go_forms,
 };
-#[doc(hidden)]
 pub use requests::{UnmetRequests, unmet_requests};
 pub(crate) use risk::is_stateful;
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};
 pub use views::{ReadPlan, read_plan};
-#[doc(hidden)]
 pub use views::{assess_plan, examine_plan};
 
 /// The `action_reason` of an object of a Helm release that changes only in values that its chart generates on every render.

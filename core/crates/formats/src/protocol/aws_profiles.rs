@@ -22,7 +22,6 @@ pub struct RunTokenRequest {
 impl RunTokenRequest {
     /// Whether the executor renews the token. A variable cannot change while its program runs, so it is renewed only if
     /// its name ends in `_FILE`, which makes it the path of a file.
-    #[doc(hidden)]
     pub fn is_renewed(&self) -> bool {
         self.variable.as_ref().is_none_or(|name| name.ends_with("_FILE"))
     }

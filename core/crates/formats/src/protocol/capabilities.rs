@@ -36,19 +36,14 @@ pub const RUN_SELECTION: &str = "run_selection";
 /// Gives a run tokens for the audiences of its workspace.
 pub const IDENTITY_TOKENS: &str = "identity_tokens";
 /// Restores a workspace's ignored files at their paths.
-#[doc(hidden)]
 pub const IGNORED_FILES: &str = "ignored_files";
 /// Provides a workspace's pinned programs, and credentials for its build command.
-#[doc(hidden)]
 pub const PROGRAMS: &str = "programs";
 /// Refuses to apply an empty stack beside a state that no stack matches.
-#[doc(hidden)]
 pub const UNMATCHED_STATE: &str = "unmatched_state";
 /// Passes the values of the workspace's Atlantis workflow.
-#[doc(hidden)]
 pub const WORKFLOW_VALUES: &str = "workflow_values";
 /// Plans a workspace with and without an upgrade, and reports the difference.
-#[doc(hidden)]
 pub const REHEARSAL: &str = "rehearsal";
 
 /// The capabilities of this version's executor.

@@ -8,7 +8,6 @@ use crate::digest::Sha256Digest;
 use crate::inputs::InputSpec;
 
 /// The error of a pull request's apply run whose base commit is outdated. The server recognizes it and supersedes the run.
-#[doc(hidden)]
 pub const OUTDATED_BASE: &str = "the target branch has changed this workspace's inputs since the run's base commit, \
     so the apply would undo that change; comment `plumb plan` on the pull request";
 

@@ -24,7 +24,6 @@ pub struct DeployedSecrets {
 }
 
 /// `POST /executor/v1/secrets/outputs`: the outputs of a state that contain a secret and are not marked as sensitive.
-#[doc(hidden)]
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RedactedOutputs {

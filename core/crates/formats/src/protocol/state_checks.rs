@@ -47,7 +47,6 @@ pub struct StateReport {
 }
 
 /// See [`StateReport::samples`].
-#[doc(hidden)]
 pub const EMPTY_SUFFIX: &str = "#empty";
 
 /// Where a backend keeps its states.

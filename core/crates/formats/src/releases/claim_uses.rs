@@ -122,7 +122,6 @@ impl ClaimUse {
 
 impl ReleasePlan {
     /// Adds the deletion of each claim that the garbage collector deletes with an object of the release.
-    #[doc(hidden)]
     pub fn add_collected_claims(&mut self, uses: &[ClaimUse]) {
         for ClaimUse { key, claim, owners, .. } in uses {
             if !self.deletes(key) && owners.iter().any(|owner| self.deletes(owner)) {

@@ -215,7 +215,6 @@ impl Helm {
     }
 
     /// Makes an upgrade of Helm 4 patch objects as Helm 3 does.
-    #[doc(hidden)]
     pub fn without_server_side_apply(upgrade: Vec<String>) -> Vec<String> {
         let kept = upgrade.into_iter().filter(|option| option != "--force-conflicts");
         kept.map(|option| if option == "--server-side=true" { "--server-side=false".into() } else { option })
@@ -223,7 +222,6 @@ impl Helm {
     }
 
     /// Adds options to a command.
-    #[doc(hidden)]
     pub fn with_options(mut command: Vec<String>, options: impl IntoIterator<Item = String>) -> Vec<String> {
         let end = command.iter().position(|word| word == "--").unwrap_or(command.len());
         command.splice(end..end, options);
@@ -266,7 +264,6 @@ impl Helm {
     }
 
     /// The values that a revision was given, as JSON, optionally with the defaults of its chart.
-    #[doc(hidden)]
     pub fn installed_values(&self, release: &ReleaseName, revision: u32, with_defaults: bool) -> Vec<String> {
         let options =
             [namespace(release), format!("--revision={revision}"), format!("--all={with_defaults}")];

@@ -55,7 +55,6 @@ impl Expectation {
     }
 
     /// The objects that the approved plan deletes and a later one keeps, for example for a new resource policy.
-    #[doc(hidden)]
     pub fn kept_deletions(&self, later: &ReleasePlan) -> Vec<String> {
         let kept = later.changes.iter().filter(|change| change.action != Action::Delete);
         kept.filter(|change| self.deleted.contains(&change.key))
@@ -70,7 +69,6 @@ impl Expectation {
 
     /// The changes in the cluster that a later plan reverts and the approved one did not show, each with its object.
     /// `rendered` is the later plan's manifest. `autoscalers` are live objects; those of other kinds are skipped.
-    #[doc(hidden)]
     pub fn unplanned_reverts<'a>(
         &self,
         later: &'a ReleasePlan,

@@ -16,7 +16,6 @@ const UNOBSERVED: &str = "its controller has not observed the latest generation"
 const EXPLANATION_CHARS_MAX: usize = 300;
 
 /// Whether a workload, a Job or a custom resource serves.
-#[doc(hidden)]
 pub fn availability(kind: &str, object: &Value) -> Health {
     let is_down = |why| Health::Down(format!("{kind} {}: {why}", name(object)));
     match built_in(kind, object) {
@@ -34,7 +33,6 @@ pub fn availability(kind: &str, object: &Value) -> Health {
 }
 
 /// Why an object will not become ready by waiting.
-#[doc(hidden)]
 pub fn failure(object: &Value) -> Option<String> {
     let kind = text(&object["kind"]);
     why_failed(kind, object).map(|why| format!("{kind} {}: {why}", name(object)))
@@ -42,7 +40,6 @@ pub fn failure(object: &Value) -> Option<String> {
 
 impl ObjectKey {
     /// Whether its status can tell that it is not ready.
-    #[doc(hidden)]
     pub fn reports_readiness(&self) -> bool {
         self.group == "apps" || self.only_runs() || self.is_custom()
     }
@@ -170,7 +167,6 @@ pub(super) fn degraded(kind: &str, workload: &Value) -> Option<String> {
 
 impl ReleasePlan {
     /// One sentence for each workload whose pods will not run what the apply installs.
-    #[doc(hidden)]
     pub fn unreplaced_pods(&self, live: &[Value]) -> Vec<String> {
         let sentence = |change: &ObjectChange| {
             let (key, (before, after)) = (&change.key, change.before.as_ref().zip(change.after.as_ref())?);

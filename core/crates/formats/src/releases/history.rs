@@ -102,7 +102,6 @@ impl History {
     }
 
     /// Whether Plumbline supplied the values of [`Self::base`], or of the revision that it was rolled back to.
-    #[doc(hidden)]
     pub fn is_base_ours(&self) -> bool {
         let described = std::iter::successors(self.base_description(), |description| {
             let restored: u32 = description.strip_prefix("Rollback to ")?.parse().ok()?;
@@ -112,7 +111,6 @@ impl History {
     }
 
     /// The newest revision that Plumbline deployed, even if a rollback or upgrade from elsewhere has followed it.
-    #[doc(hidden)]
     pub fn last_of_ours(&self) -> Option<&Revision> {
         let (number, _) = self.descriptions.iter().rfind(|(_, description)| description.starts_with(OURS))?;
         self.revisions.iter().find(|one| one.revision == *number)

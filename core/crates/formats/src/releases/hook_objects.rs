@@ -29,7 +29,6 @@ const MAY_DELETE_DATA: &str = "if the operation fails, a Helm hook deletes it wi
     to keep it, change the hook's events (helm.sh/hook) or deletion policy";
 
 /// The hooks of one operation, without Jobs and Pods.
-#[doc(hidden)]
 pub struct HookObjects<'a> {
     /// In the order of their events.
     running: Vec<&'a Object>,
@@ -88,7 +87,6 @@ impl<'a> HookObjects<'a> {
 
 impl ReleasePlan {
     /// Whether a hook causes this creation or deletion.
-    #[doc(hidden)]
     pub fn is_by_hook(&self, change: &ObjectChange) -> bool {
         let name = format!("hook {}", change.key);
         matches!(change.action, Action::Create | Action::Delete)
@@ -193,7 +191,6 @@ fn has_no_identity(hook: &Object, manifest: &Manifest) -> bool {
 
 impl Operation {
     /// Rejects a hook with a `generateName` at which Helm would fail in the middle of this operation.
-    #[doc(hidden)]
     pub fn check_generated_names(self, manifest: &Manifest, applies_server_side: bool) -> Result<(), String> {
         let runs = |hook: &&Object| matches!(&hook.part, Part::Hook { events } if events.iter().any(|one| self.events().contains(&one.as_str())));
         for hook in manifest.objects().iter().filter(|hook| hook.has_generated_name()).filter(runs) {

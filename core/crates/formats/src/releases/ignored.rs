@@ -9,7 +9,6 @@ const ENTRIES_MAX: usize = 100;
 const TEXT_CHARS_MAX: usize = 512;
 
 /// A field of the objects of one kind, with everything below it.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct IgnoredField {

@@ -129,14 +129,12 @@ impl Manifest {
     }
 
     /// Every object, to be edited.
-    #[doc(hidden)]
     pub fn objects_mut(&mut self) -> &mut [Object] {
         &mut self.objects
     }
 
     /// Edits the objects in the text of a manifest. A document keeps its text unless `edit` returns true for one of its
     /// objects. An edited `List` is split, because Helm ignores annotations inside one.
-    #[doc(hidden)]
     pub fn rewrite(
         text: &str,
         namespace: &str,
@@ -163,7 +161,6 @@ impl Manifest {
     }
 
     /// Without the objects that only `helm test` creates.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_tests(&self) -> Self {
         let mut manifest = self.clone();

@@ -29,35 +29,27 @@ mod patch;
 mod plan;
 mod policy_secrets;
 mod rules;
-#[doc(hidden)]
 pub mod running;
 mod secrets;
 mod settings;
 mod side_effects;
-#[doc(hidden)]
 pub mod storage;
 #[cfg(test)]
 mod tests;
 mod text;
 mod tolerance;
-#[doc(hidden)]
 pub mod value_secrets;
-#[doc(hidden)]
 pub mod values;
 mod waiting;
 
-#[doc(hidden)]
 pub use claim_uses::ClaimUse;
 pub use claims::{ClaimDeletion, claims_of, expected_claims};
 pub use commands::{Capabilities, Helm, HelmUnsupported, UpgradeOptions};
 pub use expectation::Expectation;
-#[doc(hidden)]
 pub use health::{availability, failure};
 pub use health::{down, is_observed, release_of, unready, wants_pods};
 pub use history::{History, HistoryUnreadable, Revision, RevisionStatus};
-#[doc(hidden)]
 pub use hook_objects::HookObjects;
-#[doc(hidden)]
 pub use ignored::IgnoredField;
 pub use manifest::{Manifest, ManifestError};
 pub use model::{
@@ -71,11 +63,8 @@ pub use plan::{NOT_INSTALLED, unmasked_document};
 #[allow(deprecated)]
 pub use plan::{plan_uninstall, plan_upgrade};
 pub use policy_secrets::add_secret_values;
-#[doc(hidden)]
 pub use rules::{check_namespace, parse_timeout};
 pub use secrets::{InvalidSecret, likely_secrets};
-#[doc(hidden)]
 pub use settings::chart_source;
 pub use settings::{ChartSource, HelmBlock, Patience, ReleaseName, ReleaseSettings};
-#[doc(hidden)]
 pub use side_effects::SideEffects;

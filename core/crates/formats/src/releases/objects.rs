@@ -67,7 +67,6 @@ impl ObjectKey {
     }
 
     /// Like [`Self::of`], but an object with only a `generateName` is named `PREFIX*`.
-    #[doc(hidden)]
     pub fn of_hook(body: &Value, namespace: &str) -> Option<Self> {
         Self::of(body, namespace).or_else(|| {
             let prefix = body["metadata"]["generateName"].as_str().filter(|prefix| !prefix.is_empty())?;
@@ -83,19 +82,16 @@ impl ObjectKey {
     }
 
     /// Whether it is a PersistentVolumeClaim.
-    #[doc(hidden)]
     pub fn is_claim(&self) -> bool {
         self.group.is_empty() && self.kind == CLAIM
     }
 
     /// Whether it is a Job or a Pod.
-    #[doc(hidden)]
     pub fn only_runs(&self) -> bool {
         matches!((&*self.group, &*self.kind), ("batch", "Job") | ("", "Pod"))
     }
 
     /// Whether its API group is not one of the Kubernetes project.
-    #[doc(hidden)]
     pub fn is_custom(&self) -> bool {
         self.group.contains('.') && !self.group.ends_with(".k8s.io")
     }
@@ -167,7 +163,6 @@ impl Object {
     }
 
     /// Whether the API server chooses its name, so that its key identifies no live object.
-    #[doc(hidden)]
     pub fn has_generated_name(&self) -> bool {
         self.body["metadata"]["name"].as_str().is_none_or(str::is_empty)
     }

@@ -92,7 +92,6 @@ pub fn helm_3_fields(live: &Value) -> Option<&Value> {
 impl Object {
     /// The first list in which entries share a key and differ from those of `last`, as `env "MODE"`. Helm 3 cannot tell
     /// such entries apart.
-    #[doc(hidden)]
     pub fn ambiguous_change(&self, last: &Self) -> Option<String> {
         ambiguous_change(("", ""), &last.body, &self.body)
     }

@@ -79,7 +79,6 @@ impl Evidence {
     }
 
     /// The plan behind [`Self::unmasked_document`]. It must not be stored or shown either.
-    #[doc(hidden)]
     pub fn unmasked_plan(
         &self,
         release: &ReleaseName,

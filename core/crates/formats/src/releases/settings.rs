@@ -98,7 +98,6 @@ pub struct ReleaseSettings {
 
 impl HelmBlock {
     /// The fields whose changes outside of Helm are no drift. [`Self::check`] validates them.
-    #[doc(hidden)]
     pub fn ignored_fields(&self) -> &[IgnoredField] {
         &self.ignore_drift
     }

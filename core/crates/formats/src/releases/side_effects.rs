@@ -36,7 +36,6 @@ impl SideEffects {
 
 impl ReleasePlan {
     /// The hooks that the operation runs, with the images and commands of their containers.
-    #[doc(hidden)]
     pub fn hook_commands(&self) -> Vec<ApplyCommand> {
         let command = |fact: &Fact| {
             let name = fact.name.strip_prefix(super::hooks::PREFIX)?;

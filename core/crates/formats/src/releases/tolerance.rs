@@ -23,7 +23,6 @@ const IGNORED: &str = "ignore_drift lists the changed fields; the apply reverts 
 
 impl ReleasePlan {
     /// The namespaces in which the apply would revert a replica count.
-    #[doc(hidden)]
     pub fn rescaled_namespaces(&self) -> BTreeSet<&str> {
         let rescaled = self.changes.iter().filter(|change| change.reverted().contains(REPLICAS));
         rescaled.filter_map(|change| change.key.namespace.as_deref()).collect()
@@ -31,7 +30,6 @@ impl ReleasePlan {
 
     /// Adds a fact for each object of which the apply reverts only tolerated changes. `manifests` are the last and the
     /// wanted one. `autoscalers` are live objects; those of other kinds are skipped.
-    #[doc(hidden)]
     pub fn tolerate(&mut self, manifests: [&Manifest; 2], autoscalers: &[&Value], ignored: &[IgnoredField]) {
         let reason = |change: &ObjectChange| {
             let (key, given) = (&change.key, change.given.as_ref()?);

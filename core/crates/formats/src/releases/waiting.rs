@@ -11,7 +11,6 @@ const PODS_MAX: usize = 3;
 
 impl Object {
     /// Whether `helm upgrade --wait` can time out on this object.
-    #[doc(hidden)]
     pub fn is_awaited(&self) -> bool {
         match (&self.part, self.key.group.as_str(), self.key.kind.as_str()) {
             (Part::Hook { .. }, "batch", "Job")
@@ -24,7 +23,6 @@ impl Object {
     }
 
     /// Why each live form of this object is not ready. `live` has the objects of its kind and the pods of its namespace.
-    #[doc(hidden)]
     pub fn why_waiting(&self, live: &[Value]) -> Vec<String> {
         let is_same = |other: &&Value| {
             let field = if self.has_generated_name() { "generateName" } else { "name" };

@@ -11,7 +11,6 @@ mod repo_url;
 pub use addresses::may_reach;
 pub use commits::commit_subject;
 pub use directories::check_working_dir;
-#[doc(hidden)]
 pub use links::CodeLinks;
 pub use networks::{InvalidNetwork, PrivateNetworks};
 pub use refs::{check_branch, is_commit_id};

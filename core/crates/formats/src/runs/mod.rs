@@ -3,12 +3,10 @@
 pub mod lifecycle;
 mod options;
 mod selection;
-#[doc(hidden)]
 pub mod step_names;
 
 pub use lifecycle::RunStatus;
 pub use options::RunOptions;
-#[doc(hidden)]
 pub use selection::RunSelection;
 
 /// A run's URL in the API. Messages for users link to [`super::links::run`] instead.

@@ -38,7 +38,6 @@ pub struct RunOptions {
 
 impl RunOptions {
     /// The first field that cannot be, and why.
-    #[doc(hidden)]
     pub fn check(&self, command: RunCommand) -> Result<(), (&'static str, &'static str)> {
         let invalid = |field, reason| Err((field, reason));
         check_addresses("options.targets", &self.targets)?;

@@ -30,9 +30,9 @@ pub const CHECKOV: Scanner = Scanner {
 
 /// Longest error text that is shown, in characters.
 const ERROR_CHARS_MAX: usize = 200;
-/// Internal: the rule of the finding that no check applied.
+/// The rule of the finding that no check applied.
 pub const NOTHING_CHECKED: &str = "nothing-checked";
-/// Internal: the rule of a finding about a file that was not read.
+/// The rule of a finding about a file that was not read.
 pub const UNREADABLE_FILE: &str = "unreadable-file";
 /// Marks an internal error in Checkov's log.
 const ERROR_MARK: &str = "[ERROR]";
@@ -54,7 +54,7 @@ pub fn checked_files(ended: &Ended<'_>, root: &str) -> BTreeSet<String> {
     files.map(|file| from_root(&file, root)).collect()
 }
 
-/// Internal: the rule and resource of each passed check that follows references between resources.
+/// The rule and resource of each passed check that follows references between resources.
 pub fn passed_connections(ended: &Ended<'_>) -> Vec<(String, String)> {
     let results = reports(ended.stdout).into_iter().flatten().filter_map(|report| report.results);
     let connections = results.flat_map(|results| results.passed_checks).filter_map(|check| {
@@ -66,7 +66,7 @@ pub fn passed_connections(ended: &Ended<'_>) -> Vec<(String, String)> {
     connections.collect()
 }
 
-/// Internal: the arguments for a directory that contains a plan as JSON.
+/// The arguments for a directory that contains a plan as JSON.
 pub fn plan_arguments(directory: &str) -> Vec<String> {
     framework_arguments(directory, &["terraform_plan"])
 }

@@ -36,7 +36,6 @@ const CHECKED_KINDS: [&str; 17] = [
 ];
 
 /// The objects to scan, by file name.
-#[doc(hidden)]
 pub struct ScannedObjects<'a>(BTreeMap<String, &'a Object>);
 
 impl<'a> ScannedObjects<'a> {

@@ -13,12 +13,9 @@ mod resources;
 mod tests;
 
 pub use checkov::{CHECKOV, is_complete};
-#[doc(hidden)]
 pub use checkov::{NOTHING_CHECKED, UNREADABLE_FILE, checked_files, passed_connections, plan_arguments};
 pub(crate) use manifests::OBJECT_NOT_SCANNED;
-#[doc(hidden)]
 pub use manifests::ScannedObjects;
 pub use model::{Code, Ended, OUTPUT_BYTES_MAX, Scanner};
-#[doc(hidden)]
 pub use options::{ScanOptions, is_advisory};
 pub use resources::Resources;

@@ -140,7 +140,6 @@ impl Says {
     }
 
     /// Why this cannot be what was announced. What is missing counts only if all has been read.
-    #[doc(hidden)]
     pub fn contradicts(&self, is_whole: bool, serial: i64, lineage: &str) -> Option<&'static str> {
         let is_missing = (self.serial.is_none() || self.lineage.is_none()) && is_whole;
         let is_other_serial = self.serial.as_ref().is_some_and(|said| said.as_i64() != Some(serial));

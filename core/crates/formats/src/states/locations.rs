@@ -103,7 +103,6 @@ impl BackendLocation {
     }
 
     /// The state's object, as a state check names it.
-    #[doc(hidden)]
     pub fn url(&self) -> Option<String> {
         let (bucket, key) = self.object()?;
         let scheme = if self.kind == "gcs" { "gs" } else { &self.kind };

@@ -110,7 +110,6 @@ impl File {
 
 impl Unit {
     /// Whether it is known to include no file and to configure no backend.
-    #[doc(hidden)]
     pub fn is_bare(&self) -> bool {
         self.origin == Origin::Committed
             && self.problems.is_empty()

@@ -7,18 +7,14 @@ pub const INPUT_PREFIX: &str = "TF_VAR_";
 /// Prefix of the environment variables that hold a registry's token.
 pub const TOKEN_PREFIX: &str = "TF_TOKEN_";
 /// Set in the runs that get the variables of HCP Terraform's run environment.
-#[doc(hidden)]
 pub const HCP_WORKSPACE_NAME: &str = "TFC_WORKSPACE_NAME";
 
 /// The login of an `http` backend. Only a workspace that keeps its own backend can run with them.
-#[doc(hidden)]
 pub const HTTP_LOGIN: [&str; 2] = ["TF_HTTP_USERNAME", "TF_HTTP_PASSWORD"];
 
 /// The client IDs for the plan and the apply in a keyless Azure subscription.
-#[doc(hidden)]
 pub const AZURE_PHASE_IDENTITIES: [&str; 2] = ["ARM_PLAN_CLIENT_ID", "ARM_APPLY_CLIENT_ID"];
 /// The service accounts for the plan and the apply in a keyless GCP project.
-#[doc(hidden)]
 pub const GCP_PHASE_IDENTITIES: [&str; 2] = ["GOOGLE_PLAN_SERVICE_ACCOUNT", "GOOGLE_APPLY_SERVICE_ACCOUNT"];
 
 /// Name patterns that cannot be set, with the reason.
@@ -87,7 +83,6 @@ pub fn matches_any(name: &str, patterns: &[&str]) -> bool {
 }
 
 /// Whether Terraform reads the token of `host` from the variable `name`, in which `__` is a hyphen and `_` a period.
-#[doc(hidden)]
 pub fn is_token_for(name: &str, host: &str) -> bool {
     let encoded = name.strip_prefix(TOKEN_PREFIX);
     encoded.is_some_and(|encoded| encoded.replace("__", "-").replace('_', ".").eq_ignore_ascii_case(host))

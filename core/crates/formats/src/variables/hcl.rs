@@ -19,7 +19,6 @@ pub fn check(text: &str) -> Result<(), &'static str> {
 }
 
 /// Adds the newline that a final heredoc needs. HCP Terraform stores values without it.
-#[doc(hidden)]
 pub fn terminated(text: &str) -> String {
     let ended = format!("{text}\n");
     if check(text).is_err() && check(&ended).is_ok() { ended } else { text.to_owned() }

@@ -1,18 +1,12 @@
 //! The syntax of variable names and values.
 
-#[doc(hidden)]
 pub mod credentials;
 pub mod environment;
-#[doc(hidden)]
 pub mod files;
 pub mod hcl;
-#[doc(hidden)]
 pub mod helm;
-#[doc(hidden)]
 pub mod host;
-#[doc(hidden)]
 pub mod ignored_files;
-#[doc(hidden)]
 pub mod imports;
 
 /// Longest key, in characters.

@@ -1,10 +1,7 @@
 //! Workspace kinds, environment names and promotion chains.
 
-#[doc(hidden)]
 pub mod backends;
-#[doc(hidden)]
 pub mod request;
-#[doc(hidden)]
 pub mod tags;
 
 pub use request::{NewWorkspace, StateBackend, StateWrites, Tool};
@@ -37,7 +34,6 @@ pub struct Chain(Vec<String>);
 
 /// What comes after an environment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Next {
     /// This one.
     Environment(String),
@@ -58,7 +54,6 @@ impl Chain {
         fits.then_some(Self(names))
     }
 
-    #[doc(hidden)]
     pub fn after(&self, environment: &str) -> Next {
         match self.0.iter().position(|name| name == environment) {
             None => Next::Unknown,

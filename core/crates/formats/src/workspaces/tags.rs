@@ -1,4 +1,4 @@
-//! Internal. Which tags a workspace may have, and the environment that they name.
+//! Which tags a workspace may have, and the environment that they name.
 
 use std::collections::BTreeMap;
 

@@ -52,7 +52,6 @@ impl Node {
     }
 
     /// A copy without the key at a path, in which `*` is any key.
-    #[doc(hidden)]
     pub fn without(&self, path: &[&str]) -> Self {
         let Some((first, rest)) = path.split_first().filter(|_| self.is_map()) else { return self.clone() };
         let entries = self.entries().into_iter().filter_map(|Entry { key, line, value }| {
@@ -93,19 +92,16 @@ impl Node {
     }
 
     /// The line on which the node starts, from 1.
-    #[doc(hidden)]
     pub fn line(&self) -> usize {
         self.line
     }
 
     /// Whether the node is empty, `~` or `null`.
-    #[doc(hidden)]
     pub fn is_null(&self) -> bool {
         self.scalar().is_some_and(Scalar::is_null)
     }
 
     /// Whether the node is a mapping.
-    #[doc(hidden)]
     pub fn is_map(&self) -> bool {
         matches!(*self.content, Content::Map(_))
     }

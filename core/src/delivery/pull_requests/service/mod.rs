@@ -13,6 +13,5 @@ pub(super) mod report;
 pub(super) mod shared;
 pub(super) mod sync;
 
-#[doc(hidden)]
 pub use self::queries::views;
 pub use self::queries::{get, list};

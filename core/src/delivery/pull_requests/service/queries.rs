@@ -39,7 +39,6 @@ pub async fn list(
 }
 
 /// Adds the fields of [`PullRequestView`] to pull requests that the caller has read.
-#[doc(hidden)]
 pub async fn views(deps: &Deps, pulls: Vec<PullRequest>) -> Result<Vec<PullRequestView>, RepositoryError> {
     let ids = Vec::from_iter(pulls.iter().map(|pull| pull.id));
     let not_applied = Box::pin(super::shared::not_applied::find(deps, ids.clone())).await?;

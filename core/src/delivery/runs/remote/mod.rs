@@ -1,4 +1,4 @@
-//! Runs as clients of the HCP Terraform API see them. Internal. The use cases are in `service::remote`.
+//! Runs as clients of the HCP Terraform API see them. The use cases are in `service::remote`.
 //!
 //! Terraform derives its exit code from the run's status once the log has ended. So a log ends only after that status has
 //! committed, and a run that did not do its work is never reported with a status that exits 0. A byte that was served

@@ -14,20 +14,16 @@ pub(super) mod planning;
 pub(super) mod queries;
 pub(super) mod records;
 
-#[doc(hidden)]
 pub use self::applying::releases;
 pub use self::applying::touched;
 pub(crate) use self::creation::checks::check_releasable;
-#[doc(hidden)]
 pub use self::creation::copies;
 pub use self::creation::copies::trigger_proven;
-#[doc(hidden)]
 pub use self::creation::{StartOptions, start};
 pub(crate) use self::creation::{bases, batches, ordered, rehearsals, repairs, state_checks};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
 pub use self::decision::locks;
-#[doc(hidden)]
 pub use self::decision::windows::before_release;
 pub(crate) use self::decision::{automatic, carry_over, windows};
 pub use self::ending::cancellation::cancel;
@@ -40,15 +36,12 @@ pub use self::queries::{
     baselines, costs, downloads, find_branch, find_last_applied, find_workspace_of, find_workspace_of_task,
     plans, search, steps, views,
 };
-#[doc(hidden)]
 pub use self::queries::{held, review, verdicts, watches};
-#[doc(hidden)]
 pub use self::records::access::operation_for;
 pub use self::records::access::permission_for;
 pub(crate) use self::records::plan_views::visit_changes;
 pub use self::records::reading::get;
 pub use self::records::{artifacts, comments, logs, steps, variables};
-#[doc(hidden)]
 pub use self::records::{early_diffs, expiry, external, notices, secrets};
 pub(crate) use self::records::{executor_stops, followers};
 pub(crate) use super::store::blockers;
@@ -80,7 +73,6 @@ pub mod gates {
 }
 
 /// Runs for clients of the HCP Terraform API.
-#[doc(hidden)]
 pub mod remote {
     pub use super::creation::remote::create;
     pub use super::decision::confirmations;

@@ -25,7 +25,6 @@ pub struct Grant {
 
 impl Grant {
     /// Whether a PUT may store a body of this length and digest.
-    #[doc(hidden)]
     pub fn accepts(&self, size_bytes: u64, sha256: Sha256Digest) -> bool {
         match self.sha256 {
             Some(signed) => size_bytes == self.size_bytes && sha256 == signed,

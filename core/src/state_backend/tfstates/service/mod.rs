@@ -14,27 +14,20 @@ mod exports;
 mod history;
 mod holders;
 mod instances;
-#[doc(hidden)]
 pub mod locks;
 mod modes;
 mod outputs;
-#[doc(hidden)]
 pub mod quarantine;
-#[doc(hidden)]
 pub mod reads;
 mod restores;
 mod retention;
 mod sharing;
-#[doc(hidden)]
 pub mod tfe;
 mod units;
 mod unsaved;
-#[doc(hidden)]
 pub mod uploads;
 mod upstreams;
-#[doc(hidden)]
 pub mod versions;
-#[doc(hidden)]
 pub mod writes;
 
 use serde_json::Value;
@@ -52,17 +45,13 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
 
-#[doc(hidden)]
 pub use adopted_files::adopt_file;
 pub use adoptions::begin_adoption;
-#[doc(hidden)]
 pub use adoptions::finish_adoption;
 pub(crate) use changes::{ComparedState, changed_resources};
 pub(crate) use contents::{look_into, note};
 pub(crate) use copies::{BegunCopy, StagedCopy, check_copy};
-#[doc(hidden)]
 pub use exports::{list_current, write_names};
-#[doc(hidden)]
 pub use history::resource_history;
 pub(crate) use instances::{read_instance, read_instance_pair};
 pub use locks::{count_locks_of_people, get_lock};
@@ -72,23 +61,18 @@ pub use outputs::{version_outputs, workspace_outputs};
 pub use quarantine::{discard, list_quarantined};
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link};
-#[doc(hidden)]
 pub use reads::{download_deleted, download_quarantined};
 pub(crate) use restores::{HeadCheck, check_head, find_lost, is_kept, recheck, written_at};
 pub(crate) use retention::expire_versions;
 pub use retention::sweep_versions;
-#[doc(hidden)]
 pub use sharing::{add_consumers, set_sharing, shares_with_unit, sharing_warning};
 pub(crate) use sharing::{digest_shared, pin_shared};
 pub use sharing::{list_consumers, read_shared, share};
-#[doc(hidden)]
 pub use units::upstream_unit;
 pub(crate) use unsaved::{Receipt, StrayFile, quarantine_stray, receive_unsaved, resolve_recovered};
 pub(crate) use uploads::settle_uploads;
 pub use uploads::sweep_uploads;
-#[doc(hidden)]
 pub use upstreams::{adopted_outputs, adopted_upstreams};
-#[doc(hidden)]
 pub use versions::list_version_ids;
 pub use versions::{diff_versions, get_version, list_versions};
 pub use writes::{InlineWrite, WriteOutcome};

@@ -100,7 +100,6 @@ pub async fn set_sharing(
 }
 
 /// Shares the outputs with further workspaces. Returns the readers, and whether the whole business unit can read them too.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn add_consumers(
     tx: &Tx<'_>,
@@ -118,7 +117,6 @@ pub async fn add_consumers(
 }
 
 /// The warning for an admin who shares the outputs. `None` if a readable state shows that none is sensitive.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn sharing_warning(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Option<Notice> {
     let warning = |text| Notice::warning(SENSITIVE_OUTPUTS_SHARED, text);

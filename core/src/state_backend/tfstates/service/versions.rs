@@ -37,7 +37,6 @@ pub async fn list_versions(
 }
 
 /// The IDs of a workspace's newest versions, for clients that request pages by number.
-#[doc(hidden)]
 pub async fn list_version_ids(
     deps: &Deps,
     ctx: &Ctx,

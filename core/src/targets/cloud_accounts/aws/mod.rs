@@ -1,7 +1,6 @@
 //! AWS accounts: static keys, or roles that are assumed with an external id of ours, one for plans and one for applies.
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod logins;
 mod model;
 mod rules;

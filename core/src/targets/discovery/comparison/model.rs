@@ -10,7 +10,6 @@ use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{Tool, WorkspaceKind, present};
 
 /// The repository whose workspaces are compared with the code.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Estate {
     pub unit: BusinessUnitId,
@@ -18,7 +17,6 @@ pub struct Estate {
 }
 
 /// The difference between discovery before and after a change.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StackChanges {
     /// Sorted by directory.
@@ -36,7 +34,6 @@ pub struct StackChanges {
 }
 
 /// What an import would warn about in an Atlantis project, or in the rest of `atlantis.yaml`.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportWarning {
     /// The name of the project, or of the file.
@@ -49,7 +46,6 @@ pub struct ImportWarning {
 }
 
 /// The settings that an import would give a new stack, without any account or cluster.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewStack {
     pub name: String,
@@ -84,7 +80,6 @@ pub struct NewStack {
 }
 
 /// A workspace whose code has moved, or whose settings have changed in the code.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Move {
     pub workspace: WorkspaceId,
@@ -94,7 +89,6 @@ pub struct Move {
 }
 
 /// The settings that change. Except for the dependencies, the JSON keys are columns of `workspaces`.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Relocation {

@@ -11,7 +11,6 @@ const WHOLE_CHARS_MAX: usize = 120;
 
 impl AttributeChange {
     /// Reduces long texts to their differences, and turns a new or removed document into `lines`.
-    #[doc(hidden)]
     pub fn for_display(&self) -> Self {
         let mut shown = self.clone();
         match (&self.before, &self.after) {
@@ -28,19 +27,16 @@ impl AttributeChange {
     }
 
     /// Whether a part of the difference was too large to store.
-    #[doc(hidden)]
     pub fn is_cut(&self) -> bool {
         self.changed_texts().any(|text| text.ends_with(')') && text.contains(CUT_MARK))
     }
 
     /// Whether unchanged parts of a changed value or line are left out.
-    #[doc(hidden)]
     pub fn is_excerpt(&self) -> bool {
         self.changed_texts().any(|text| text.contains(EQUAL_MARK))
     }
 
     /// One line of a diff with its invisible characters escaped. Different texts give different results.
-    #[doc(hidden)]
     pub fn reveal(text: &str) -> String {
         let mut shown = String::with_capacity(text.len());
         for (at, c) in text.char_indices() {

@@ -1,7 +1,6 @@
 //! The apply of an approved plan, from its first change to its end.
 
 mod helm_applies;
-#[doc(hidden)]
 pub mod releases;
 pub mod touched;
 

@@ -38,7 +38,6 @@ pub async fn check(
 }
 
 /// The keys of the attempt's run. They are derived from the root keys, so neither the database nor the object store has them.
-#[doc(hidden)]
 pub fn plan_keys(deps: &Deps, caller: &ExecutorCaller) -> Result<PlanKeys, RunError> {
     require_lease(caller)?;
     let roots = deps.keys.every_key(Domain::Executors).map_err(SealError::Key)?;

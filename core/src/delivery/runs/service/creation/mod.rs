@@ -43,7 +43,6 @@ pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Resul
 }
 
 /// The parts of a request that the released [`NewRun`] has no fields for.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct StartOptions {
     /// The resources to exclude, or the action to invoke.
@@ -55,7 +54,6 @@ pub struct StartOptions {
 }
 
 /// [`trigger`] with all options.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn start(
     tx: &Tx<'_>,

@@ -27,7 +27,6 @@ const SAMPLED_RUNS_MAX: i64 = 1_000;
 const COUNTED_OBJECTS_MAX: i64 = 20_000;
 
 /// Periods to try in place of the stored settings.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -50,7 +49,6 @@ pub struct ProposedRetention {
 }
 
 /// What one retention setting would remove.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, Serialize, utoipa::ToSchema)]
 pub struct RetentionEffect {
     /// Key of the setting.

@@ -45,7 +45,6 @@ enum Next {
 }
 
 /// Stores the plan, ends its task, and approves it if no user is needed.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn plan_result(
     deps: &Deps,

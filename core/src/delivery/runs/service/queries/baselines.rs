@@ -38,7 +38,6 @@ pub struct BaselineRequest {
 
 /// Starts a plan of the tracked branch whose scan only warns. Like a drift check, it runs providers whatever the scan
 /// finds, and cannot be applied.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn plan(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<Run, RunError> {
     ctx.require(Permission::AdministerGates)?;
@@ -88,7 +87,6 @@ pub async fn accept(
 }
 
 /// Whether the scan among a run's `reports` has blocking findings, and the baseline now contains all of them.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn is_accepted(
     deps: &Deps,

@@ -29,7 +29,6 @@ pub enum Download {
 }
 
 /// The operation of downloading an artifact or a log. `None` if nobody may.
-#[doc(hidden)]
 pub fn needed_to_read(name: ArtifactName) -> Option<Operation> {
     let ArtifactName::Kind(kind) = name else { return Some(Operation::ReadLogs) };
     match kind {
@@ -70,8 +69,7 @@ pub async fn artifact(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> 
     Ok(deps.blobs.presign_get(&key, deps.limits.download_url_age).await?)
 }
 
-/// Authorizes and audits the download of an artifact, and returns its object key. Internal.
-#[doc(hidden)]
+/// Authorizes and audits the download of an artifact, and returns its object key.
 pub async fn artifact_key(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> Result<String, RunError> {
     let operation =
         needed_to_read(ArtifactName::Kind(kind)).ok_or(RunError::NotFound("downloadable artifact"))?;

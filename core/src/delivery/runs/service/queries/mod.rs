@@ -5,18 +5,13 @@ pub mod baselines;
 pub mod costs;
 pub mod downloads;
 pub(crate) mod findings;
-#[doc(hidden)]
 pub mod held;
 pub mod plans;
 pub(crate) mod remote;
-#[doc(hidden)]
 pub mod review;
-#[doc(hidden)]
 pub mod search;
-#[doc(hidden)]
 pub mod verdicts;
 pub mod views;
-#[doc(hidden)]
 pub mod watches;
 
 use crate::Deps;

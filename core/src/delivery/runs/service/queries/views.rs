@@ -26,7 +26,6 @@ pub struct ApprovalsView {
 
 /// Approval status of a plan. While the plan can be approved, votes are counted against the current rules, teams, roles and
 /// grants.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = Approvals)]
 pub struct ApprovalStatus {
@@ -44,7 +43,6 @@ pub struct ApprovalStatus {
 }
 
 /// An approval that no longer counts.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct UncountedVote {
     /// The approval.
@@ -92,7 +90,6 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError>
 }
 
 /// A run with the fields that [`RunView`] lacks.
-#[doc(hidden)]
 pub struct Detailed {
     pub view: RunView,
     pub waiting_code: Option<String>,
@@ -100,7 +97,6 @@ pub struct Detailed {
     pub allow_destroy: bool,
 }
 
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Detailed, RunError> {
     ctx.require(Permission::Read)?;
@@ -116,7 +112,6 @@ pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Detailed,
 }
 
 /// Who has approved a run's plan, by name, which votes no longer count, and what its rules still require.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn approval_status(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<ApprovalStatus, RunError> {
     let tally = approvals::tally(deps, ctx, id).await?;

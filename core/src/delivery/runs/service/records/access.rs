@@ -9,7 +9,6 @@ use crate::platform::db::Query;
 use crate::platform::grants::{self, Operation};
 
 /// The operation of starting, scheduling or cancelling a run of the command.
-#[doc(hidden)]
 pub fn operation_for(command: RunCommand) -> Operation {
     if command.mutates() { Operation::Apply } else { Operation::Plan }
 }

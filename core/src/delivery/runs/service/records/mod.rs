@@ -5,23 +5,18 @@ pub mod artifacts;
 pub mod comments;
 pub mod compression;
 pub(crate) mod doubts;
-#[doc(hidden)]
 pub mod early_diffs;
 pub(crate) mod executor_stops;
-#[doc(hidden)]
 pub mod expiry;
-#[doc(hidden)]
 pub mod external;
 pub(crate) mod followers;
 pub(crate) mod leases;
 pub mod logs;
-#[doc(hidden)]
 pub mod notices;
 pub(crate) mod outside_changes;
 pub(crate) mod plan_views;
 pub(crate) mod reading;
 pub(crate) mod remedies;
-#[doc(hidden)]
 pub mod secrets;
 pub(crate) mod staleness;
 pub mod steps;

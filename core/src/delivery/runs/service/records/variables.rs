@@ -28,7 +28,6 @@ use crate::targets::workspaces::{Workspace, WorkspaceKind, lookups};
 const OWN_MAX: usize = 200;
 
 /// The variables passed to Terraform, after precedence is applied.
-#[doc(hidden)]
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
 #[schema(as = EffectiveVariables)]
 pub struct RunVariables {
@@ -40,7 +39,6 @@ pub struct RunVariables {
 }
 
 /// [`list`], with the artifacts that still hold values that have expired.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn list_with_copies(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunVariables, RunError> {
     let variables = list(deps, ctx, id).await?;

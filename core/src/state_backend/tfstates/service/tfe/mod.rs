@@ -1,4 +1,4 @@
-//! The state as clients of the HCP Terraform API use it. Internal.
+//! The state as clients of the HCP Terraform API use it.
 //!
 //! These clients send no lock ID and no SHA-256. The lock's ID is therefore derived from the caller's API key, and a
 //! state is verified against its MD5 before it becomes an ordinary write, with the same fencing and quarantine.

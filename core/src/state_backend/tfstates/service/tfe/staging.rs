@@ -21,8 +21,7 @@ pub(super) fn keys(unit: BusinessUnitId, id: StateUploadId) -> [String; 2] {
     ["tfstate", "json"].map(|extension| format!("staging/tfstates/{unit}/{id}.{extension}"))
 }
 
-/// The staging tokens that replace the two presigned URLs of a staged state. Internal. It does not authorize.
-#[doc(hidden)]
+/// The staging tokens that replace the two presigned URLs of a staged state. It does not authorize.
 pub fn staging_tokens(
     deps: &Deps,
     unit: BusinessUnitId,

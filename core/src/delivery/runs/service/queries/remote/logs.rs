@@ -56,7 +56,6 @@ pub async fn token(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result
 /// The status of a phase for a client that may be following its log. After an empty read, Terraform asks for the status and
 /// stops reading if it is final. A phase that ends between those requests would lose its summary, so it counts as running
 /// until the next read.
-#[doc(hidden)]
 pub async fn followed_status(deps: &Deps, run: &Run, phase: RunPhase) -> Result<PhaseStatus, RunError> {
     let status = remote::phase_status(run, phase);
     let is_unread = status.has_ended()
