@@ -111,7 +111,7 @@ fn sign_assertion(key: &str, scopes: &[&str]) -> Option<String> {
         "iat": now - CLOCK_SKEW_SECONDS, "exp": now + ASSERTION_SECONDS,
     });
     let message = [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-    let mut signature = vec![0; signer.public().modulus_len()];
+    let mut signature = vec![0; signer.public_modulus_len()];
     signer.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), message.as_bytes(), &mut signature).ok()?;
     Some(format!("{message}.{}", URL_SAFE_NO_PAD.encode(signature)))
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use aws_lc_rs::signature::{RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
+use aws_lc_rs::signature::{KeyPair as _, RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::response::{IntoResponse as _, Response};
@@ -122,7 +122,7 @@ fn judge(token: &str, keys: &Path) -> Result<(), String> {
         return Err("its algorithm is not RS256".into());
     }
     let key = read_rsa_key(&keys.join("app.pem"));
-    let public = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key.public());
+    let public = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key.public_key());
     if public.verify(format!("{head}.{claims}").as_bytes(), &decode(signature)?).is_err() {
         return Err("its signature is not the app's".into());
     }

@@ -5,7 +5,6 @@ mod flow;
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use aws_lc_rs::rsa::PublicKeyComponents;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
@@ -14,11 +13,13 @@ use axum::{Json, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use rsa::pkcs1::EncodeRsaPrivateKey as _;
+use rsa::traits::PublicKeyParts as _;
 use serde_json::{Value, json};
 
 use flow::Flow;
 
-use crate::certificates::{read_key, read_rsa_key, write_rsa_key};
+use crate::certificates::rsa_key;
 pub use flow::{CLIENT_ID, CLIENT_SECRET, Fault};
 
 /// How it answers when it is asked for its documents.
@@ -188,10 +189,9 @@ async fn keys(State(idp): State<Idp>) -> Response {
 }
 
 fn new_key(id: &str) -> Key {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    write_rsa_key(file.path());
-    let der = read_key(file.path()).secret_der().to_vec();
-    let modulus = PublicKeyComponents::<Vec<u8>>::from(read_rsa_key(file.path()).public()).n;
+    let key = rsa_key();
+    let der = key.to_pkcs1_der().unwrap().as_bytes().to_vec();
+    let modulus = key.n_bytes();
     let id = format!("{id}-{}", hex::encode(&modulus[..4]));
     let n = URL_SAFE_NO_PAD.encode(&modulus);
     let jwk = json!({ "kty": "RSA", "use": "sig", "alg": "RS256", "kid": id, "n": n, "e": "AQAB" });

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use aws_lc_rs::rsa::PublicKeyComponents;
-use aws_lc_rs::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+use aws_lc_rs::encoding::AsDer as _;
+use aws_lc_rs::signature::{KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use getrandom::SysRng;
@@ -154,34 +154,32 @@ fn signer(deps: &Deps, key: &StoredKey) -> Result<Arc<dyn TokenSigner>, IssuerEr
 /// Signs with a key of this process.
 pub struct LocalTokenSigner {
     pair: RsaKeyPair,
+    public: RsaPublicKey,
 }
 
 impl std::fmt::Debug for LocalTokenSigner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("LocalTokenSigner").field("public_key", &self.public()).finish_non_exhaustive()
+        f.debug_struct("LocalTokenSigner").field("public_key", &self.public).finish_non_exhaustive()
     }
 }
 
 impl LocalTokenSigner {
     /// From a private key in DER (PKCS #8); `None` if it is none.
     pub fn from_pkcs8(der: &[u8]) -> Option<Self> {
-        RsaKeyPair::from_pkcs8(der).ok().map(|pair| Self { pair })
-    }
-
-    fn public(&self) -> RsaPublicKey {
-        let parts: PublicKeyComponents<Vec<u8>> = self.pair.public().into();
-        RsaPublicKey { modulus: URL_SAFE_NO_PAD.encode(parts.n), exponent: URL_SAFE_NO_PAD.encode(parts.e) }
+        let pair = RsaKeyPair::from_pkcs8(der).ok()?;
+        let public = RsaPublicKey::from_spki(pair.public_key().as_der().ok()?.as_ref()).ok()?;
+        Some(Self { pair, public })
     }
 }
 
 #[async_trait]
 impl TokenSigner for LocalTokenSigner {
     async fn public_key(&self) -> Result<RsaPublicKey, SignerError> {
-        Ok(self.public())
+        Ok(self.public.clone())
     }
 
     async fn sign(&self, message: &[u8]) -> Result<Vec<u8>, SignerError> {
-        let mut signature = vec![0; self.pair.public().modulus_len()];
+        let mut signature = vec![0; self.pair.public_modulus_len()];
         self.pair
             .sign(&RSA_PKCS1_SHA256, &aws_lc_rs::rand::SystemRandom::new(), message, &mut signature)
             .map_err(|_| SignerError::Refused("RSA signing failed".into()))?;

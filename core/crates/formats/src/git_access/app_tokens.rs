@@ -133,7 +133,7 @@ fn signer(private_key: &str) -> Result<RsaKeyPair, &'static str> {
         Layout::Pkcs1 => RsaKeyPair::from_der(&bytes),
         Layout::Pkcs8 => RsaKeyPair::from_pkcs8(&bytes),
     };
-    key.map_err(|_| "is not an RSA key of 2,048 to 4,096 bits")
+    key.map_err(|_| "is not an RSA key of 2,048 to 8,192 bits")
 }
 
 /// Since 1970.
@@ -156,7 +156,7 @@ fn assertion(app: &AppKey, now: u64) -> Result<String, AppTokenError> {
         "iss": app.app_id,
     });
     let signed = format!("{}.{}", part(json!({ "alg": "RS256", "typ": "JWT" })), part(claims));
-    let mut signature = vec![0; key.public().modulus_len()];
+    let mut signature = vec![0; key.public_modulus_len()];
     key.sign(&RSA_PKCS1_SHA256, &aws_lc_rs::rand::SystemRandom::new(), signed.as_bytes(), &mut signature)
         .map_err(|_| refused("failed to sign the request"))?;
     Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))

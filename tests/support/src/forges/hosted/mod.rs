@@ -13,6 +13,7 @@ mod vendors;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use aws_lc_rs::signature::KeyPair as _;
 use http::HeaderMap;
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::formats::git_secrets::{AppKey, GitSecret};
@@ -85,7 +86,7 @@ impl Hosted {
         let file = tempfile::NamedTempFile::new().unwrap();
         write_rsa_key(file.path());
         let key = read_rsa_key(file.path());
-        self.model().app_key = key.public().as_ref().to_vec();
+        self.model().app_key = key.public_key().as_ref().to_vec();
         GitSecret::GithubApp(AppKey {
             app_id: APP_ID.into(),
             installation_id: INSTALLATION_ID,
