@@ -15,6 +15,6 @@ pub async fn confirm(deps: &Deps, ctx: &Ctx, pool: PoolId, agent: AgentId) -> Re
     let tx = conn.begin().await?;
     let entry = pools::service::mark_stopped(&tx, ctx, pool, agent).await?;
     agents::confirm_stopped(&tx, agent.0).await?;
-    audit::service::record_named(&tx, &entry).await?;
+    audit::service::record(&tx, &entry).await?;
     Ok(tx.commit().await?)
 }

@@ -10,12 +10,9 @@ use crate::delivery::runs;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::page::{Page, PageRequest};
-
-const ACCEPT: ActionName = ActionName("notice.accept");
-const REVOKE: ActionName = ActionName("notice.revoke");
 
 /// Accepted notices of one workspace.
 const NOTICES_MAX: u8 = 100;
@@ -54,7 +51,7 @@ pub async fn accept(
         added.push(store::insert(&tx, deps.ids.mint(), (unit, workspace), (code, summary), by).await?);
     }
     for notice in &added {
-        audit::service::record_named(&tx, &entry(ctx, ACCEPT, notice).in_run(run)).await?;
+        audit::service::record(&tx, &entry(ctx, Action::NoticeAccept, notice).in_run(run)).await?;
     }
     tx.commit().await?;
     accepted.extend(added);
@@ -83,11 +80,11 @@ pub async fn revoke(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), AutoApplyErr
     let notice = store::delete(&tx, ctx.scope.unit(), id).await?;
     let notice = notice.ok_or(AutoApplyError::NotFound("accepted notice"))?;
     business_units::service::require_in_use::<AutoApplyError>(&tx, ctx, notice.business_unit_id).await?;
-    audit::service::record_named(&tx, &entry(ctx, REVOKE, &notice)).await?;
+    audit::service::record(&tx, &entry(ctx, Action::NoticeRevoke, &notice)).await?;
     Ok(tx.commit().await?)
 }
 
-fn entry(ctx: &Ctx, action: ActionName, notice: &AcceptedNotice) -> Entry<ActionName> {
+fn entry(ctx: &Ctx, action: Action, notice: &AcceptedNotice) -> Entry {
     let details = json!({ "code": notice.code, "summary": notice.summary });
     Entry::new(
         Some(notice.business_unit_id),

@@ -21,7 +21,7 @@ use crate::delivery::runs::service::followers;
 use crate::formats::ids::{ApprovalRuleId, BusinessUnitId, TeamId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::platform::access::{Ctx, Permission, Scope};
-use crate::platform::audit::{self, Action, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::selectors;
@@ -34,7 +34,6 @@ use crate::targets::workspaces::Workspace;
 const RULES_MAX: i64 = 100;
 /// Teams that one rule may name.
 const TEAMS_MAX: usize = 20;
-const UPDATE: ActionName = ActionName("approval_rule.update");
 const NOT_FOUND: GateError = GateError::NotFound("approval rule");
 
 /// An edit was made against an older version.
@@ -79,7 +78,7 @@ pub async fn create_view(
     if !new.confirm_windows {
         require_overlap(tx, ctx, unit, &made).await?;
     }
-    record(tx, deps, ctx, unit, &made, Action::ApprovalRuleCreate.into(), settings(&made)).await?;
+    record(tx, deps, ctx, unit, &made, Action::ApprovalRuleCreate, settings(&made)).await?;
     Ok(made)
 }
 
@@ -109,7 +108,7 @@ pub async fn update(
         require_overlap(&tx, ctx, unit, &after).await?;
     }
     let details = json!({ "name": edited.rule.name, "before": settings(&before), "after": settings(&after) });
-    record(&tx, deps, ctx, unit, &after, UPDATE, details).await?;
+    record(&tx, deps, ctx, unit, &after, Action::ApprovalRuleUpdate, details).await?;
     tx.commit().await?;
     Ok(Ok(after))
 }
@@ -122,7 +121,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: ApprovalRuleId) -> Result<(), Ga
         .transaction(async |tx| {
             let (unit, view) = lock(tx, ctx, id).await?;
             store::delete(tx, id).await?;
-            record(tx, deps, ctx, unit, &view, Action::ApprovalRuleDelete.into(), settings(&view)).await
+            record(tx, deps, ctx, unit, &view, Action::ApprovalRuleDelete, settings(&view)).await
         })
         .await
 }
@@ -326,12 +325,12 @@ async fn record(
     ctx: &Ctx,
     unit: BusinessUnitId,
     view: &ApprovalRuleView,
-    action: ActionName,
+    action: Action,
     details: Value,
 ) -> Result<(), GateError> {
     followers::enqueue_reports(tx, deps.ids, unit, &store::pull_requests_with_votes(tx, unit).await?).await?;
     let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "approval_rule", view.rule.id, details)
         .in_workspace(view.rule.asked.workspace_id);
-    audit::service::record_named(tx, &entry).await?;
+    audit::service::record(tx, &entry).await?;
     Ok(())
 }

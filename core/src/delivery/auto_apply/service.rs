@@ -15,15 +15,11 @@ use crate::formats::fields::InvalidField;
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::notices::{KEPT_STATE_GAP, Notice};
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::selectors::{self, Subject};
-
-const CREATE: ActionName = ActionName("auto_apply_rule.create");
-const UPDATE: ActionName = ActionName("auto_apply_rule.update");
-const DELETE: ActionName = ActionName("auto_apply_rule.delete");
 
 /// Rules of one business unit.
 const RULES_MAX: usize = 100;
@@ -52,7 +48,7 @@ pub async fn create(
     let mut rule = store::save(tx, deps.ids.mint(), unit, new).await?;
     rule.warnings.extend(rules::command_warning(new));
     rule.warnings.extend(kept_state_warning(tx, unit, new).await?);
-    record(tx, ctx, &rule, CREATE, json!(new)).await?;
+    record(tx, ctx, &rule, Action::AutoApplyRuleCreate, json!(new)).await?;
     Ok(rule)
 }
 
@@ -94,7 +90,7 @@ pub async fn update(
     rule.warnings.extend(kept_state_warning(&tx, unit, &new).await?);
     let mut details = json!(new);
     details["previous"] = json!(previous);
-    record(&tx, ctx, &rule, UPDATE, details).await?;
+    record(&tx, ctx, &rule, Action::AutoApplyRuleUpdate, details).await?;
     tx.commit().await?;
     Ok(rule)
 }
@@ -106,7 +102,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), AutoApplyErr
     let tx = conn.begin().await?;
     let rule = lock(&tx, ctx, id).await?;
     store::delete(&tx, id).await?;
-    record(&tx, ctx, &rule, DELETE, json!(NewAutoApplyRule::from(rule.clone()))).await?;
+    record(&tx, ctx, &rule, Action::AutoApplyRuleDelete, json!(NewAutoApplyRule::from(rule.clone()))).await?;
     Ok(tx.commit().await?)
 }
 
@@ -181,10 +177,10 @@ async fn record(
     tx: &Tx<'_>,
     ctx: &Ctx,
     rule: &AutoApplyRule,
-    action: ActionName,
+    action: Action,
     details: Value,
 ) -> Result<(), DbError> {
     let unit = Some(rule.business_unit_id);
     let entry = Entry::new(unit, ctx.actor.clone(), action, "auto_apply_rule", rule.id, details);
-    audit::service::record_named(tx, &entry).await
+    audit::service::record(tx, &entry).await
 }

@@ -15,14 +15,10 @@ use crate::formats::fields::InvalidField;
 use crate::formats::forges::repository_key;
 use crate::formats::repositories::RepoUrl;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-
-const CREATE: ActionName = ActionName("module.create");
-const UPDATE: ActionName = ActionName("module.update");
-const DELETE: ActionName = ActionName("module.delete");
 
 /// Modules of one business unit.
 const MODULES_MAX: i64 = 1000;
@@ -51,7 +47,7 @@ pub async fn create(
     store::insert(tx, id, unit, &NewRegistryModule { repo_url, path, ..new }, &key).await?;
     requests::sync(tx, deps.ids, unit, id).await?;
     let module = store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)?;
-    record(tx, ctx, &module, CREATE).await?;
+    record(tx, ctx, &module, Action::ModuleCreate).await?;
     Ok(module)
 }
 
@@ -141,7 +137,7 @@ pub async fn update(
         requests::sync(&tx, deps.ids, unit, id).await?;
     }
     let module = store::find(&tx, Some(unit), id).await?.ok_or(NOT_FOUND)?;
-    record(&tx, ctx, &module, UPDATE).await?;
+    record(&tx, ctx, &module, Action::ModuleUpdate).await?;
     tx.commit().await?;
     if has_moved {
         deps.waker.wake(Duration::ZERO).await;
@@ -170,7 +166,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), ModuleError>
     let tx = conn.begin().await?;
     let module = lock(&tx, ctx, id, Permission::AdministerWorkspaces).await?;
     store::delete(&tx, id).await?;
-    record(&tx, ctx, &module, DELETE).await?;
+    record(&tx, ctx, &module, Action::ModuleDelete).await?;
     Ok(tx.commit().await?)
 }
 
@@ -192,7 +188,7 @@ async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: Uuid, needed: Permission) -> Result<Re
     Ok(module)
 }
 
-async fn record(tx: &Tx<'_>, ctx: &Ctx, module: &RegistryModule, action: ActionName) -> Result<(), DbError> {
+async fn record(tx: &Tx<'_>, ctx: &Ctx, module: &RegistryModule, action: Action) -> Result<(), DbError> {
     let details = json!({
         "name": module.name,
         "provider": module.provider,
@@ -203,5 +199,5 @@ async fn record(tx: &Tx<'_>, ctx: &Ctx, module: &RegistryModule, action: ActionN
     });
     let entry =
         Entry::new(Some(module.business_unit_id), ctx.actor.clone(), action, "module", module.id, details);
-    audit::service::record_named(tx, &entry).await
+    audit::service::record(tx, &entry).await
 }

@@ -15,14 +15,12 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::repositories::RepoUrl;
 use crate::platform::access::Actor;
 use crate::platform::adapters::{BareClone, Git, GitError, GitLogin};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::DbError;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials::{self, GitCredentialError, uses};
 use crate::targets::workspaces::tasks::git as git_failure;
-
-const PUBLISH: ActionName = ActionName("module.publish");
 
 /// Tags that one task tries to publish. It queues another task for the rest.
 const VERSIONS_PER_TASK: usize = 20;
@@ -165,8 +163,9 @@ async fn publish(
             "commit_sha": candidate.commit_sha,
             "sha256": sha256.to_string(),
         });
-        let entry = Entry::new(Some(unit), Actor::System, PUBLISH, "module", module.id, details);
-        audit::service::record_named(&tx, &entry).await?;
+        let entry =
+            Entry::new(Some(unit), Actor::System, Action::ModulePublish, "module", module.id, details);
+        audit::service::record(&tx, &entry).await?;
     }
     tx.commit().await?;
     Ok(None)

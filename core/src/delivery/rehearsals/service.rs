@@ -16,15 +16,13 @@ use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::cancel_unless_ended;
 use crate::formats::protocol::rehearsals::{RehearsalKind, Upgrade};
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::selectors::{self, Selector};
 use crate::platform::tasks::background;
 
-const START: ActionName = ActionName("rehearsal.start");
-const CANCEL: ActionName = ActionName("rehearsal.cancel");
 const RETENTION: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
 /// Refuses what [`start`] refuses.
@@ -53,9 +51,9 @@ pub async fn start(
         "without_plan_role": preview.without_plan_role,
     });
     let result = load(tx, ctx, id).await?;
-    audit::service::record_named(
+    audit::service::record(
         tx,
-        &Entry::new(Some(unit), ctx.actor.clone(), START, "rehearsal", id, details),
+        &Entry::new(Some(unit), ctx.actor.clone(), Action::RehearsalStart, "rehearsal", id, details),
     )
     .await?;
     Ok(result)
@@ -109,8 +107,9 @@ pub async fn cancel(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<RehearsalResult,
     background::lock(&tx, unit).await?;
     if store::find(&tx, Some(unit), id).await?.is_some_and(|(_, it)| it.status == RehearsalStatus::Running) {
         store::set_cancelled(&tx, id).await?;
-        let entry = Entry::new(Some(unit), ctx.actor.clone(), CANCEL, "rehearsal", id, json!({}));
-        audit::service::record_named(&tx, &entry).await?;
+        let entry =
+            Entry::new(Some(unit), ctx.actor.clone(), Action::RehearsalCancel, "rehearsal", id, json!({}));
+        audit::service::record(&tx, &entry).await?;
     }
     tx.commit().await?;
     let entries = store::list_entries(&conn, id).await?;

@@ -16,13 +16,12 @@ use crate::formats::ids::WorkspaceId;
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::formats::text::words;
 use crate::platform::access::Actor;
-use crate::platform::audit::{ActionName, Entry};
+use crate::platform::audit::{Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::targets::forges::Identity;
 use crate::targets::git_credentials::{GitCredentialError, forge_apis, uses};
 use crate::targets::workspaces::lookups;
 
-const MOVE: ActionName = ActionName("repository.move");
 /// The start of the error of a move that was not followed.
 const MOVED: &str = "the repository has moved to";
 /// The start of the error of a repository whose path leads to another forge ID.
@@ -88,7 +87,7 @@ pub(crate) async fn follow(
     tx: &Tx<'_>,
     repository: &Repository,
     moved: &Move,
-) -> Result<Result<Entry<ActionName>, String>, DbError> {
+) -> Result<Result<Entry, String>, DbError> {
     let (id, unit) = (repository.id, repository.business_unit_id);
     let members = store::members(tx, id).await?;
     let obstacle = if !moved.keeps_credentials {
@@ -106,7 +105,7 @@ pub(crate) async fn follow(
     let url = moved.url_for(&repository.url);
     let count = store::update(tx, repository, (&moved.key, url), &moved.urls).await?;
     let details = json!({ "from": repository.key, "to": moved.key, "url": url, "workspaces": count });
-    Ok(Ok(Entry::new(Some(unit), Actor::System, MOVE, "repository", id, details)))
+    Ok(Ok(Entry::new(Some(unit), Actor::System, Action::RepositoryMove, "repository", id, details)))
 }
 
 impl Move {

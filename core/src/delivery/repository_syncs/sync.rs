@@ -45,7 +45,7 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
             Ok(entry) => {
                 // Everything is read again at the new URL.
                 tasks::service::park(&tx, task.lease, Duration::ZERO).await?;
-                audit::service::record_named(&tx, &entry).await?;
+                audit::service::record(&tx, &entry).await?;
                 return Ok(tx.commit().await?);
             }
             Err(why) => Some(why),

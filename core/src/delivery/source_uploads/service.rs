@@ -16,7 +16,7 @@ use crate::formats::protocol::Presigned;
 use crate::formats::protocol::extras::UploadedSource;
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, Action, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::Query;
 use crate::platform::grants::{self, Operation};
@@ -25,7 +25,6 @@ use crate::targets::workspaces::{self, Workspace, upload_modes};
 
 /// The field of the [`RunError::Invalid`] that says the workspace's setting does not allow an upload.
 pub const MODE_FIELD: &str = "uploads";
-const UPLOAD: ActionName = ActionName("workspace.upload");
 const NOT_FOUND: RunError = RunError::NotFound("upload");
 /// Terraform packs its directory after it has received the URL, and an executor prepares its sandbox first.
 pub(super) const URL_AGE: Duration = Duration::from_secs(15 * 60);
@@ -72,8 +71,15 @@ pub async fn finish(
             if store::accept(&tx, id, *sha256, *size_bytes).await? {
                 let details = json!({ "upload_id": id, "sha256": sha256, "size_bytes": size_bytes });
                 let unit = Some(workspace.business_unit_id);
-                let entry = Entry::new(unit, ctx.actor.clone(), UPLOAD, "workspace", workspace.id, details);
-                audit::service::record_named(&tx, &entry.in_workspace(workspace.id)).await?;
+                let entry = Entry::new(
+                    unit,
+                    ctx.actor.clone(),
+                    Action::WorkspaceUpload,
+                    "workspace",
+                    workspace.id,
+                    details,
+                );
+                audit::service::record(&tx, &entry.in_workspace(workspace.id)).await?;
             }
         }
     }

@@ -58,10 +58,8 @@ pub async fn admit_with_challenge(
         let tried = deps
             .db
             .transaction(async |tx| {
-                let (admitted, team_entries) =
-                    provided::admit_with_teams(tx, deps.ids, who, Some(&provider.client_id), &granted)
-                        .await?;
-                let Admitted { id, generation, entries, .. } = admitted;
+                let Admitted { id, generation, entries } =
+                    provided::admit(tx, deps.ids, who, Some(&provider.client_id), &granted).await?;
                 let new = NewCode {
                     state: digest(state),
                     user: id,
@@ -76,7 +74,7 @@ pub async fn admit_with_challenge(
                 if let Some(attempt) = keys.take() {
                     attempt.forgive(tx).await?;
                 }
-                audit::service::record_mixed(tx, &entries, &team_entries).await?;
+                audit::service::record_all(tx, entries).await?;
                 Ok(())
             })
             .await;

@@ -12,10 +12,8 @@ use crate::formats::ids::ApiKeyId;
 use crate::identity::api_keys;
 use crate::identity::sessions::{Bearer, Origin, throttle};
 use crate::platform::access::{AccessError, Actor, Credential, Ctx};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::page::{Page, PageRequest};
-
-const CONSENT: ActionName = ActionName("terraform_login.consent");
 
 /// Records the caller's consent to a key for the request's business unit, and issues the code.
 #[plumbline_macros::boxed]
@@ -39,8 +37,15 @@ pub async fn consent(
             }
             store::put_code(tx, Sha256Digest::of(code.as_bytes()), &grant).await?;
             let details = json!({ "session_id": session });
-            let entry = Entry::new(Some(unit), ctx.actor.clone(), CONSENT, "user", user, details);
-            audit::service::record_named(tx, &entry).await?;
+            let entry = Entry::new(
+                Some(unit),
+                ctx.actor.clone(),
+                Action::TerraformLoginConsent,
+                "user",
+                user,
+                details,
+            );
+            audit::service::record(tx, &entry).await?;
             Ok(TerraformRedirect { redirect_url: rules::redirect_url(request, &code) })
         })
         .await

@@ -143,7 +143,8 @@ async fn update_in(tx: &Tx<'_>, ctx: &Ctx, id: UserId, change: &UserChange) -> R
         entries.extend(api_keys::service::end_elsewhere(tx, &ctx.actor, id, &remaining).await?);
     }
     let after = view(tx, &reached.admin, id).await?;
-    audit::service::record_mixed(tx, &entries, &team_entries).await?;
+    entries.extend(team_entries);
+    audit::service::record_all(tx, entries).await?;
     Ok(after)
 }
 
@@ -233,7 +234,8 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError>
             let lost = reached.roles.iter().map(|(unit, role)| (*unit, Some(*role), None));
             entries.extend(lost.map(|change| membership_entry(ctx.actor.clone(), id, change)));
             entries.extend(ended);
-            Ok(audit::service::record_mixed(tx, &entries, &team_entries).await?)
+            entries.extend(team_entries);
+            Ok(audit::service::record_all(tx, entries).await?)
         })
         .await
 }

@@ -16,7 +16,7 @@ use crate::formats::ids::{BusinessUnitId, IdSource, UserId};
 use crate::identity::api_keys;
 use crate::identity::oidc_logins::{Granted, Identity, Refusal};
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, Action, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::teams::GroupsClaim;
 use crate::platform::teams::members::{self as teams, Snapshot};
@@ -53,23 +53,21 @@ impl From<DbError> for ProvidedError {
 pub struct Admitted {
     /// Who.
     pub id: UserId,
-    /// Their e-mail now.
-    pub email: String,
     /// The generation that their tokens carry.
     pub generation: i32,
     /// What became of them.
     pub entries: Vec<Entry>,
 }
 
-/// Signs a user in and updates the account, in the caller's transaction. Returns the audit entries of team changes, so
-/// that the caller records all entries in lock order.
-pub(crate) async fn admit_with_teams(
+/// Signs a user in and updates the account, in the caller's transaction. Returns the audit entries, which the caller
+/// records last.
+pub(crate) async fn admit(
     tx: &Tx<'_>,
     ids: IdSource,
     who: &Identity,
     client_id: Option<&str>,
     granted: &Granted,
-) -> Result<(Admitted, Vec<Entry<ActionName>>), ProvidedError> {
+) -> Result<Admitted, ProvidedError> {
     let found = match rows::find_by_identity(tx, &who.issuer, &who.subject).await? {
         Some(known) => Some(known),
         None => match &who.email {
@@ -108,8 +106,8 @@ pub(crate) async fn admit_with_teams(
         let remaining: Vec<_> = store::roles(tx, known.id).await?.into_iter().map(|(unit, _)| unit).collect();
         entries.extend(api_keys::service::end_elsewhere(tx, &Actor::System, known.id, &remaining).await?);
     }
-    entries.sort_by_key(|entry| entry.business_unit_id);
-    Ok((Admitted { id: known.id, email, generation, entries }, team_entries))
+    entries.extend(team_entries);
+    Ok(Admitted { id: known.id, generation, entries })
 }
 
 /// Removes the stored groups of a user whose sign-in is rejected because the provider omitted them. Otherwise the user's
@@ -122,7 +120,7 @@ pub(crate) async fn remove_groups(tx: &Tx<'_>, who: &Identity) -> Result<(), DbE
     let before = Snapshot::take(tx, known.id).await?;
     teams::confirm_groups(tx, known.id, GroupsClaim::Omitted).await?;
     let entries = before.changes(tx, &Actor::System, &known.email, "oidc").await?;
-    audit::service::record_mixed(tx, &[], &entries).await
+    audit::service::record_all(tx, entries).await
 }
 
 fn groups_claim(who: &Identity) -> GroupsClaim<'_> {

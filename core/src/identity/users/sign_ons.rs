@@ -14,11 +14,10 @@ use crate::formats::ids::UserId;
 use crate::identity::oidc_logins::settings::Mode;
 use crate::identity::sessions;
 use crate::platform::access::{Actor, Ctx, Permission};
-use crate::platform::audit::{self, Action, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::config::{registry, service as config};
 use crate::platform::db::DbError;
 
-const UNLINK: ActionName = ActionName("user.unlink");
 const SUSPENSIONS_PER_SWEEP: i64 = 200;
 
 /// What the identity provider last reported about a user.
@@ -86,8 +85,8 @@ pub async fn unlink(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError>
             store::unlink(tx, id).await?;
             let ended = sessions::own::end_all_of(tx, id, "the identity was unlinked").await?;
             let details = json!({ "email": email, "issuer": issuer, "subject": subject, "sessions": ended });
-            let entry = Entry::new(None, ctx.actor.clone(), UNLINK, "user", id, details);
-            Ok(audit::service::record_named(tx, &entry).await?)
+            let entry = Entry::new(None, ctx.actor.clone(), Action::UserUnlink, "user", id, details);
+            Ok(audit::service::record(tx, &entry).await?)
         })
         .await
 }

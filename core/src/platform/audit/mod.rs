@@ -44,8 +44,6 @@ pub use error::AuditError;
 pub use export_walk::{EXPORT_FORMAT, ExportError, ExportLine, ExportWalk};
 #[cfg(feature = "signatures")]
 pub use keys::{PublicKey, PublicKeyError};
-#[cfg(feature = "store")]
-pub(crate) use model::ActionName;
 pub use model::{Action, ChainId, Cursor, Entry, Filter};
 pub(crate) use rules::canonical_json;
 pub use rules::{ChainWalk, Draft, Fault, Fields, Link, link_hash};

@@ -55,6 +55,7 @@ actions! {
     UserInvite => "user.invite",
     UserInviteRevoke => "user.invite_revoke",
     UserInviteAccept => "user.invite_accept",
+    UserUnlink => "user.unlink",
     MembershipGrant => "membership.grant",
     MembershipRevoke => "membership.revoke",
     ApiKeyCreate => "api_key.create",
@@ -74,6 +75,7 @@ actions! {
     InstallationPause => "installation.pause",
     InstallationResume => "installation.resume",
     InstallationAfterRestore => "installation.after_restore",
+    InstallationSelfTest => "installation.self_test",
     WorkspaceCreate => "workspace.create",
     WorkspaceImport => "workspace.import",
     WorkspaceUpdate => "workspace.update",
@@ -83,6 +85,7 @@ actions! {
     WorkspaceLock => "workspace.lock",
     WorkspaceUnlock => "workspace.unlock",
     WorkspacePromote => "workspace.promote",
+    WorkspaceUpload => "workspace.upload",
     VariableCreate => "variable.create",
     VariableUpdate => "variable.update",
     VariableDelete => "variable.delete",
@@ -97,7 +100,9 @@ actions! {
     RepositoryDiscover => "repository.discover",
     RepositoryConnect => "repository.connect",
     RepositoryUpdate => "repository.update",
+    RepositoryMove => "repository.move",
     PullRequestUnlock => "pull_request.unlock",
+    PullRequestMerge => "pull_request.merge",
     ForgeIdentityRequest => "forge_identity.request",
     ForgeIdentityLink => "forge_identity.link",
     ForgeIdentityUnlink => "forge_identity.unlink",
@@ -126,11 +131,16 @@ actions! {
     RunRelease => "run.release",
     ApprovalRuleCreate => "approval_rule.create",
     ApprovalRuleDelete => "approval_rule.delete",
+    ApprovalRuleUpdate => "approval_rule.update",
     GateWaive => "gate.waive",
     GateWaiverEnd => "gate.waiver_end",
     GateBaselineAccept => "gate.baseline_accept",
     GateBaselineClear => "gate.baseline_clear",
     DriftScan => "drift.scan",
+    DriftAccept => "drift.accept",
+    DriftRevoke => "drift.revoke",
+    DriftRepairStop => "drift.repair_stop",
+    DriftRepairResume => "drift.repair_resume",
     InventoryScan => "inventory.scan",
     InventoryIgnoreRuleCreate => "inventory.ignore_rule_create",
     InventoryIgnoreRuleDelete => "inventory.ignore_rule_delete",
@@ -145,6 +155,8 @@ actions! {
     RunEnd => "run.end",
     RunRead => "run.read",
     RunSecretsUse => "run.secrets_use",
+    RunVoteWithdraw => "run.vote_withdraw",
+    RunVoteCarryOver => "run.vote_carry_over",
     StateWrite => "state.write",
     StateQuarantine => "state.quarantine",
     StatePromote => "state.promote",
@@ -160,6 +172,8 @@ actions! {
     StateAcceptLineage => "state.accept_lineage",
     StateAdopt => "state.adopt",
     StateFlag => "state.flag",
+    StateAcceptBackend => "state.accept_backend",
+    StatePin => "state.pin",
     ExecutorTicketReused => "executor.ticket_reused",
     ExecutorIdentityRefused => "executor.identity_refused",
     ExecutorLost => "executor.lost",
@@ -200,28 +214,59 @@ actions! {
     InstanceReleaseMissing => "instance.release_missing",
     InstanceTaskDone => "instance.task_done",
     InstanceTaskFail => "instance.task_fail",
-}
-
-/// The name of any action. [`Action`] is released and cannot grow, so a feature declares its new actions as
-/// constants of this type, such as `ActionName("drift.accept")`, and records them with `record_named`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct ActionName(pub(crate) &'static str);
-
-impl From<Action> for ActionName {
-    fn from(action: Action) -> Self {
-        Self(action.as_str())
-    }
+    InstanceWithdraw => "instance.withdraw",
+    InstancePreview => "instance.preview",
+    InstanceCancelDeletion => "instance.cancel_deletion",
+    InstanceForceDelete => "instance.force_delete",
+    InstanceHold => "instance.hold",
+    InstanceRemoveHold => "instance.remove_hold",
+    InstanceRefresh => "instance.refresh",
+    NoticeAccept => "notice.accept",
+    NoticeRevoke => "notice.revoke",
+    AutoApplyRuleCreate => "auto_apply_rule.create",
+    AutoApplyRuleUpdate => "auto_apply_rule.update",
+    AutoApplyRuleDelete => "auto_apply_rule.delete",
+    DriftRepairRuleCreate => "drift_repair_rule.create",
+    DriftRepairRuleDelete => "drift_repair_rule.delete",
+    ModuleCreate => "module.create",
+    ModuleUpdate => "module.update",
+    ModuleDelete => "module.delete",
+    ModulePublish => "module.publish",
+    RehearsalStart => "rehearsal.start",
+    RehearsalCancel => "rehearsal.cancel",
+    TerraformLoginConsent => "terraform_login.consent",
+    AgentRegister => "agent.register",
+    AgentConfirmStopped => "agent.confirm_stopped",
+    GrantCreate => "grant.create",
+    GrantUpdate => "grant.update",
+    GrantDelete => "grant.delete",
+    TeamMemberAdd => "team.member_add",
+    TeamMemberRemove => "team.member_remove",
+    TeamCreate => "team.create",
+    TeamUpdate => "team.update",
+    TeamDelete => "team.delete",
+    TeamGroupAdd => "team.group_add",
+    TeamGroupRemove => "team.group_remove",
+    NamespaceAssign => "namespace.assign",
+    NamespaceUnassign => "namespace.unassign",
+    HostAliasCreate => "host_alias.create",
+    HostAliasDelete => "host_alias.delete",
+    PoolCreate => "pool.create",
+    PoolUpdate => "pool.update",
+    PoolDelete => "pool.delete",
+    PoolTokenCreate => "pool_token.create",
+    PoolTokenRevoke => "pool_token.revoke",
 }
 
 /// One thing to record.
 #[derive(Clone, Debug)]
-pub struct Entry<A = Action> {
+pub struct Entry {
     /// Whose chain; `None` is the platform's.
     pub business_unit_id: Option<BusinessUnitId>,
     /// Who did it; the system is recorded with no user.
     pub actor: Actor,
     /// What was done.
-    pub action: A,
+    pub action: Action,
     /// To what kind of thing.
     pub resource_type: &'static str,
     /// To which one.
@@ -234,12 +279,12 @@ pub struct Entry<A = Action> {
     pub details: Value,
 }
 
-impl<A> Entry<A> {
+impl Entry {
     /// An entry that belongs to no workspace and no run.
     pub(crate) fn new(
         business_unit_id: Option<BusinessUnitId>,
         actor: Actor,
-        action: A,
+        action: Action,
         resource_type: &'static str,
         resource_id: impl ToString,
         details: Value,
@@ -297,6 +342,10 @@ pub struct Filter {
     pub from: Option<DateTime<Utc>>,
     /// Earlier than this.
     pub to: Option<DateTime<Utc>>,
+    /// Those of one chain. The scope of a single business unit takes precedence.
+    pub chain_id: Option<ChainId>,
+    /// Whether to leave out reads.
+    pub exclude_reads: bool,
 }
 
 /// The actions that record a read of data or a use of a secret, and change nothing.

@@ -11,7 +11,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::model::{ActionName, ChainId, Entry};
+use super::model::{ChainId, Entry};
 use crate::formats::digest::Sha256Digest;
 
 /// The layout of an entry's bytes; a later layout gets another number.
@@ -80,16 +80,12 @@ impl Draft {
     /// The bytes of one entry: JSON without spaces, keys sorted at every depth, times in UTC with microseconds. Every
     /// field is always there, so no two entries share their bytes.
     pub fn of(entry: &Entry) -> Self {
-        Self::of_any(entry)
-    }
-
-    pub(super) fn of_any(entry: &Entry<impl Into<ActionName> + Copy>) -> Self {
         let details = canonical_json(&facts(entry));
         Self::of_content(&Content {
             chain: ChainId::of(entry.business_unit_id),
             business_unit_id: entry.business_unit_id.map(Uuid::from),
             user_id: entry.actor.user_id().map(Uuid::from),
-            action: entry.action.into().0,
+            action: entry.action.as_str(),
             resource_type: entry.resource_type,
             resource_id: &entry.resource_id.replace('\0', NUL_SHOWN),
             workspace_id: entry.workspace_id.map(Uuid::from),
@@ -108,7 +104,7 @@ impl Draft {
 }
 
 /// The details that are stored: an entry's own, and the key that was used.
-pub(super) fn facts<A>(entry: &Entry<A>) -> Value {
+pub(super) fn facts(entry: &Entry) -> Value {
     let mut details = without_nul(&entry.details);
     if let (Some(key), Value::Object(facts)) = (entry.actor.api_key_id(), &mut details) {
         facts.insert("api_key_id".into(), key.to_string().into());

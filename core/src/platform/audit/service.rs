@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use chrono::{DateTime, Datelike as _, Utc};
 
-use super::model::{Action, ActionName, ChainId, Cursor, Entry, Filter, READS};
+use super::model::{Action, ChainId, Cursor, Entry, Filter, READS};
 use super::views::{EntryPage, EntryView};
 use super::{AuditError, Draft, redaction, store};
 use crate::Deps;
@@ -24,24 +24,10 @@ pub async fn record(query: &impl Query, entry: &Entry) -> Result<(), DbError> {
     store::append(query, &Draft::of(entry)).await
 }
 
-/// [`record`] for an action that [`super::Action`] lacks.
-pub(crate) async fn record_named(query: &impl Query, entry: &Entry<ActionName>) -> Result<(), DbError> {
-    store::append(query, &Draft::of_any(entry)).await
-}
-
 /// Appends entries to their chains, in the order of the chains' ids, the platform's first: two transactions that write to
 /// several chains never wait for each other in a circle.
 pub async fn record_all(query: &impl Query, entries: Vec<Entry>) -> Result<(), DbError> {
-    record_mixed(query, &entries, &[]).await
-}
-
-/// [`record_all`] with entries whose actions [`super::Action`] lacks. They follow the others of their chain.
-pub(crate) async fn record_mixed(
-    query: &impl Query,
-    entries: &[Entry],
-    named: &[Entry<ActionName>],
-) -> Result<(), DbError> {
-    let mut drafts = Vec::from_iter(entries.iter().map(Draft::of).chain(named.iter().map(Draft::of_any)));
+    let mut drafts = Vec::from_iter(entries.iter().map(Draft::of));
     drafts.sort_by_key(|draft| draft.chain);
     if drafts.is_empty() {
         return Ok(());
@@ -55,22 +41,12 @@ pub async fn record_read(query: &impl Query, entry: &Entry, period: Duration) ->
     if store::says(query, entry, period).await? { Ok(()) } else { record(query, entry).await }
 }
 
-/// The conditions that the released [`Filter`] lacks.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Selection {
-    /// One chain. The scope of a single business unit takes precedence.
-    pub chain_id: Option<ChainId>,
-    /// Whether to leave out reads.
-    pub exclude_reads: bool,
-}
-
 /// The entries of the caller's scope, newest first: a unit's member sees the unit's chain, a superadmin in all units
 /// sees every chain, the platform's included. Entries are redacted for callers without `Permission::ReadAudit`.
-pub async fn list_selected(
+pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
     filter: &Filter,
-    selection: Selection,
     cursor: Option<&str>,
     limit: Option<i64>,
 ) -> Result<EntryPage, AuditError> {
@@ -86,8 +62,8 @@ pub async fn list_selected(
     let limit = PageRequest::new(limit, None, &deps.limits).limit;
     let conn = deps.db.conn().await?;
     let reads = READS.map(Action::as_str);
-    let excluded: &[&str] = if selection.exclude_reads { &reads } else { &[] };
-    let chain = chain_of(ctx).or(selection.chain_id);
+    let excluded: &[&str] = if filter.exclude_reads { &reads } else { &[] };
+    let chain = chain_of(ctx).or(filter.chain_id);
     let mut items = store::list(&conn, chain, filter, excluded, before, limit + 1).await?;
     let more = i64::try_from(items.len()).is_ok_and(|rows| rows > limit);
     if more {

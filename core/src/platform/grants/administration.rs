@@ -10,14 +10,11 @@ use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, TeamId, UserId, WorkspaceId};
 use crate::formats::notices::{CLOUD_BLOCK_RIGHTS, INEFFECTIVE_GRANT, Notice};
 use crate::platform::access::{AccessError, Ctx};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::{business_units, selectors, teams};
 
-const CREATE: ActionName = ActionName("grant.create");
-const UPDATE: ActionName = ActionName("grant.update");
-const DELETE: ActionName = ActionName("grant.delete");
 /// Grants of one business unit.
 pub(super) const GRANTS_MAX: i64 = 5_000;
 const NOT_FOUND: GrantError = GrantError::NotFound("grant");
@@ -74,7 +71,7 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: NewGrant) -> Resul
         inserted => inserted?,
     }
     let created = view(tx, ctx, id).await?;
-    record(tx, ctx, CREATE, &created.grant, None).await?;
+    record(tx, ctx, Action::GrantCreate, &created.grant, None).await?;
     Ok(created)
 }
 
@@ -104,7 +101,7 @@ pub async fn update(
     if is_changed {
         delete_copies(&tx, ctx, &before).await?;
         delete_copies(&tx, ctx, &updated.grant).await?;
-        record(&tx, ctx, UPDATE, &updated.grant, Some(&before)).await?;
+        record(&tx, ctx, Action::GrantUpdate, &updated.grant, Some(&before)).await?;
     }
     tx.commit().await?;
     Ok(updated)
@@ -118,7 +115,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), GrantError> 
     let grant = lock(&tx, ctx, id).await?;
     store::delete(&tx, id).await?;
     delete_copies(&tx, ctx, &grant).await?;
-    record(&tx, ctx, DELETE, &grant, None).await?;
+    record(&tx, ctx, Action::GrantDelete, &grant, None).await?;
     Ok(tx.commit().await?)
 }
 
@@ -129,7 +126,7 @@ async fn delete_copies(tx: &Tx<'_>, ctx: &Ctx, grant: &Grant) -> Result<(), DbEr
     copies.retain(|id| *id != grant.id);
     for id in copies {
         store::delete(tx, id).await?;
-        record(tx, ctx, DELETE, &Grant { id, ..grant.clone() }, None).await?;
+        record(tx, ctx, Action::GrantDelete, &Grant { id, ..grant.clone() }, None).await?;
     }
     Ok(())
 }
@@ -259,7 +256,7 @@ pub fn grantee_warning(is_team: bool, Grantees { users, operators, admins }: Gra
 async fn record(
     tx: &Tx<'_>,
     ctx: &Ctx,
-    action: ActionName,
+    action: Action,
     grant: &Grant,
     before: Option<&Grant>,
 ) -> Result<(), DbError> {
@@ -274,5 +271,5 @@ async fn record(
     }
     let entry =
         Entry::new(Some(grant.business_unit_id), ctx.actor.clone(), action, "grant", grant.id, details);
-    audit::service::record_named(tx, &entry).await
+    audit::service::record(tx, &entry).await
 }

@@ -8,11 +8,8 @@ use super::members_store::{self as store, Joined};
 use super::{GroupsClaim, rules};
 use crate::formats::ids::{TeamId, UserId};
 use crate::platform::access::Actor;
-use crate::platform::audit::{ActionName, Entry};
+use crate::platform::audit::{Action, Entry};
 use crate::platform::db::{DbError, Tx};
-
-pub(super) const MEMBER_ADD: ActionName = ActionName("team.member_add");
-pub(super) const MEMBER_REMOVE: ActionName = ActionName("team.member_remove");
 
 /// A user's teams before a change. The caller holds the lock on the user's row.
 #[derive(Debug)]
@@ -33,11 +30,11 @@ impl Snapshot {
         actor: &Actor,
         email: &str,
         source: &str,
-    ) -> Result<Vec<Entry<ActionName>>, DbError> {
+    ) -> Result<Vec<Entry>, DbError> {
         let after = store::of_user(tx, self.user).await?;
         let mut entries = Vec::new();
         for (action, teams, except) in
-            [(MEMBER_REMOVE, &self.teams, &after), (MEMBER_ADD, &after, &self.teams)]
+            [(Action::TeamMemberRemove, &self.teams, &after), (Action::TeamMemberAdd, &after, &self.teams)]
         {
             for (id, team) in teams.iter().filter(|(id, _)| !except.contains_key(*id)) {
                 let details = json!({

@@ -5,7 +5,6 @@
 
 use serde_json::{Value, json};
 
-use super::members::{MEMBER_ADD, MEMBER_REMOVE};
 use super::members_store::{self, User};
 use super::rules::{self, DIRECT_MEMBERS_MAX, TEAM_GROUPS_MAX, TEAMS_MAX};
 use super::{NewTeam, Team, TeamChange, TeamDetail, TeamError, managers, store};
@@ -14,23 +13,17 @@ use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, TeamId, UserId};
 use crate::formats::text::truncate;
 use crate::platform::access::{AccessError, Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-
-const CREATE: ActionName = ActionName("team.create");
-const UPDATE: ActionName = ActionName("team.update");
-const DELETE: ActionName = ActionName("team.delete");
-const GROUP_ADD: ActionName = ActionName("team.group_add");
-const GROUP_REMOVE: ActionName = ActionName("team.group_remove");
 
 const NOT_FOUND: TeamError = TeamError::NotFound("team");
 /// Characters of an unknown name that an error repeats.
 const SHOWN_CHARS_MAX: usize = 80;
 
 /// An audit entry about a team, without the team.
-type Event = (ActionName, Value);
+type Event = (Action, Value);
 
 /// The IDs of the named teams, in the same order, each once. Case is ignored.
 pub async fn resolve(
@@ -81,7 +74,7 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewTeam) -> Resul
     }
     store::insert(tx, id, unit, &new.name, &new.description).await?;
     let team = store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)?;
-    let mut events = vec![(CREATE, json!({ "description": new.description }))];
+    let mut events = vec![(Action::TeamCreate, json!({ "description": new.description }))];
     let users = find_users(tx, unit, "members", &new.members).await?;
     events.extend(add(tx, &team, users, &rules::check_groups("groups", &new.groups)?).await?);
     let created = detail(tx, ctx, id).await?;
@@ -103,7 +96,10 @@ pub async fn update(deps: &Deps, ctx: &Ctx, id: TeamId, change: TeamChange) -> R
         check_name(&tx, team.business_unit_id, id, &team.name).await?;
         rules::check_description(&team.description)?;
         store::update(&tx, &team).await?;
-        events.push((UPDATE, json!({ "name_before": before.name, "description": team.description })));
+        events.push((
+            Action::TeamUpdate,
+            json!({ "name_before": before.name, "description": team.description }),
+        ));
     }
     let added = rules::check_groups("add_groups", &change.add_groups)?;
     for group in rules::check_groups("remove_groups", &change.remove_groups)? {
@@ -114,7 +110,7 @@ pub async fn update(deps: &Deps, ctx: &Ctx, id: TeamId, change: TeamChange) -> R
         if !store::remove_group(&tx, id, &group).await? {
             return Err(invalid("is not a group of this team").into());
         }
-        events.push((GROUP_REMOVE, json!({ "group": group })));
+        events.push((Action::TeamGroupRemove, json!({ "group": group })));
     }
     let users = find_users(&tx, team.business_unit_id, "add_members", &change.add_members).await?;
     events.extend(add(&tx, &team, users, &added).await?);
@@ -136,7 +132,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: TeamId) -> Result<(), TeamError>
         return Err(TeamError::InUse { rules });
     }
     store::delete(&tx, id).await?;
-    record(&tx, ctx, &team, vec![(DELETE, json!({ "member_count": team.member_count }))]).await?;
+    record(&tx, ctx, &team, vec![(Action::TeamDelete, json!({ "member_count": team.member_count }))]).await?;
     Ok(tx.commit().await?)
 }
 
@@ -169,7 +165,7 @@ pub async fn remove_member(deps: &Deps, ctx: &Ctx, id: TeamId, user: UserId) -> 
         let details = json!({
             "user_id": user, "email": member.email, "source": "direct", "remaining_groups": member.groups,
         });
-        record(&tx, ctx, &team, vec![(MEMBER_REMOVE, details)]).await?;
+        record(&tx, ctx, &team, vec![(Action::TeamMemberRemove, details)]).await?;
     }
     tx.commit().await?;
     if member.groups.is_empty() {
@@ -235,11 +231,12 @@ async fn add(tx: &Tx<'_>, team: &Team, users: Vec<User>, groups: &[String]) -> R
             return Err(TeamError::TooMany { owner: "team", max, items });
         }
     }
-    let members = users
-        .iter()
-        .filter(|user| new_users.contains(&user.id))
-        .map(|user| (MEMBER_ADD, json!({ "user_id": user.id, "email": user.email, "source": "direct" })));
-    Ok(members.chain(new_groups.iter().map(|group| (GROUP_ADD, json!({ "group": group })))).collect())
+    let members = users.iter().filter(|user| new_users.contains(&user.id)).map(|user| {
+        (Action::TeamMemberAdd, json!({ "user_id": user.id, "email": user.email, "source": "direct" }))
+    });
+    Ok(members
+        .chain(new_groups.iter().map(|group| (Action::TeamGroupAdd, json!({ "group": group }))))
+        .collect())
 }
 
 async fn detail(query: &impl Query, ctx: &Ctx, id: TeamId) -> Result<TeamDetail, TeamError> {
@@ -260,5 +257,5 @@ async fn record(tx: &Tx<'_>, ctx: &Ctx, team: &Team, events: Vec<Event>) -> Resu
         Entry::new(Some(team.business_unit_id), ctx.actor.clone(), action, "team", team.id, details)
     };
     let entries = Vec::from_iter(events.into_iter().map(entry));
-    audit::service::record_mixed(tx, &[], &entries).await
+    audit::service::record_all(tx, entries).await
 }

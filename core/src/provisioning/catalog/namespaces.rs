@@ -11,14 +11,11 @@ use crate::Deps;
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::releases::check_namespace;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::cloud_accounts::clusters;
 use crate::targets::workspaces::InvalidField;
-
-const ASSIGN: ActionName = ActionName("namespace.assign");
-const UNASSIGN: ActionName = ActionName("namespace.unassign");
 
 /// A Kubernetes namespace that is assigned to a business unit.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
@@ -84,7 +81,7 @@ pub async fn assign(
                 return Err(InvalidField::new("namespace", why).into());
             }
             if assigned.id == id {
-                record(tx, ctx, ASSIGN, &assigned).await?;
+                record(tx, ctx, Action::NamespaceAssign, &assigned).await?;
             }
             Ok(assigned)
         })
@@ -106,7 +103,7 @@ pub async fn unassign(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), CatalogErr
                 return Err(InvalidField::new("namespace", why).into());
             }
             store::delete(tx, id).await?;
-            Ok(record(tx, ctx, UNASSIGN, &assigned).await?)
+            Ok(record(tx, ctx, Action::NamespaceUnassign, &assigned).await?)
         })
         .await
 }
@@ -115,13 +112,8 @@ async fn get(tx: &Tx<'_>, id: Uuid) -> Result<AssignedNamespace, CatalogError> {
     store::list(tx, None, Some(id)).await?.pop().ok_or(CatalogError::NotFound("namespace"))
 }
 
-async fn record(
-    tx: &Tx<'_>,
-    ctx: &Ctx,
-    action: ActionName,
-    assigned: &AssignedNamespace,
-) -> Result<(), DbError> {
+async fn record(tx: &Tx<'_>, ctx: &Ctx, action: Action, assigned: &AssignedNamespace) -> Result<(), DbError> {
     let entry =
         Entry::new(Some(assigned.unit), ctx.actor.clone(), action, "namespace", assigned.id, json!(assigned));
-    audit::service::record_named(tx, &entry).await
+    audit::service::record(tx, &entry).await
 }

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::definitions_store::Definition;
 use super::deletions::withdraw_run;
-use super::service::{lock, lock_for, record, record_named, reload};
+use super::service::{lock, lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
@@ -22,15 +22,12 @@ use crate::Deps;
 use crate::delivery::runs::ordered;
 use crate::formats::ids::{IdSource, InstanceId, PreviewId};
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{Action, ActionName};
+use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{ClaimedTask, TaskKind};
 use crate::provisioning::catalog::{self, InputLayers, Resolver, Service, Upgrade};
 use crate::provisioning::previews;
 use crate::targets::workspaces::{InvalidField, hidden};
-
-const WITHDRAW: ActionName = ActionName("instance.withdraw");
-const PREVIEW: ActionName = ActionName("instance.preview");
 
 /// Applies every field of the request, or none.
 #[plumbline_macros::boxed]
@@ -101,7 +98,14 @@ pub async fn preview(
             let accepted = kept.as_ref().map(|(_, extras)| &extras.accepted_findings);
             let update = Upgrade { id, unit, service: found.instance.service_type.clone(), inputs };
             let preview = previews::service::create_own(tx, deps, ctx, &update, &target, accepted).await?;
-            record_named(tx, ctx, &found, PREVIEW, json!({ "preview_id": preview, "size": size })).await?;
+            record(
+                tx,
+                &ctx.actor,
+                &found.instance,
+                Action::InstancePreview,
+                json!({ "preview_id": preview, "size": size }),
+            )
+            .await?;
             Ok(preview)
         })
         .await
@@ -117,7 +121,7 @@ pub async fn withdraw(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedIns
             let found = lock_for(tx, ctx, id, InstanceAction::Withdraw).await?;
             store::add_event(tx, deps.ids, found.place(), ("withdrawn", "Request withdrawn"), None).await?;
             withdraw_run(tx, deps, id, "the request was withdrawn").await?;
-            record_named(tx, ctx, &found, WITHDRAW, json!({})).await?;
+            record(tx, &ctx.actor, &found.instance, Action::InstanceWithdraw, json!({})).await?;
             Ok(reload(tx, ctx, id).await?)
         })
         .await

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::service::{lock_for, record, record_named, reload};
+use super::service::{lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
@@ -14,13 +14,10 @@ use crate::delivery::runs::ordered;
 use crate::formats::ids::{IdSource, InstanceId};
 use crate::formats::protocol::VolumeReport;
 use crate::platform::access::Ctx;
-use crate::platform::audit::{Action, ActionName};
+use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, TaskKind};
 use crate::targets::workspaces::hidden;
-
-const CANCEL: ActionName = ActionName("instance.cancel_deletion");
-const FORCE: ActionName = ActionName("instance.force_delete");
 
 /// Starts to delete an instance, or retries a failed deletion now.
 #[plumbline_macros::boxed]
@@ -68,7 +65,14 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
             store::add_event(tx, deps.ids, found.place(), ("deletion_cancelled", "Deletion cancelled"), None)
                 .await?;
             withdraw_run(tx, deps, id, "no longer needed by the instance").await?;
-            record_named(tx, ctx, &found, CANCEL, json!({ "error": found.instance.error })).await?;
+            record(
+                tx,
+                &ctx.actor,
+                &found.instance,
+                Action::InstanceCancelDeletion,
+                json!({ "error": found.instance.error }),
+            )
+            .await?;
             Ok(reload(tx, ctx, id).await?)
         })
         .await
@@ -100,8 +104,14 @@ pub async fn force_deletion(
             } else {
                 enqueue(tx, deps.ids, ctx, &found, Some(mode)).await?;
             }
-            record_named(tx, ctx, &found, FORCE, json!({ "mode": mode, "error": found.instance.error }))
-                .await?;
+            record(
+                tx,
+                &ctx.actor,
+                &found.instance,
+                Action::InstanceForceDelete,
+                json!({ "mode": mode, "error": found.instance.error }),
+            )
+            .await?;
             Ok(reload(tx, ctx, id).await?)
         })
         .await

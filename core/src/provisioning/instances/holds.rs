@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::service::{lock_for, record_named, reload};
+use super::service::{lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
@@ -13,13 +13,11 @@ use crate::delivery::notifications::InstanceFailure;
 use crate::formats::ids::{IdSource, InstanceId};
 use crate::formats::text::is_line;
 use crate::platform::access::Ctx;
-use crate::platform::audit::ActionName;
+use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, TaskKind};
 use crate::targets::workspaces::InvalidField;
 
-const HOLD: ActionName = ActionName("instance.hold");
-const REMOVE_HOLD: ActionName = ActionName("instance.remove_hold");
 const REASON_CHARS_MAX: usize = 500;
 /// So many refusals suggest a fault of the version, of which not every tenant needs to hear.
 const REFUSALS_PER_HALT: i64 = 10;
@@ -33,8 +31,14 @@ pub async fn set_hold(
     reason: Option<&str>,
 ) -> Result<NamedInstance, ActionError> {
     let (action, name, (kind, message)) = match reason {
-        Some(why) => (InstanceAction::Hold, HOLD, ("held", format!("Held at its version: {why}"))),
-        None => (InstanceAction::RemoveHold, REMOVE_HOLD, ("hold_removed", "Hold removed".to_owned())),
+        Some(why) => {
+            (InstanceAction::Hold, Action::InstanceHold, ("held", format!("Held at its version: {why}")))
+        }
+        None => (
+            InstanceAction::RemoveHold,
+            Action::InstanceRemoveHold,
+            ("hold_removed", "Hold removed".to_owned()),
+        ),
     };
     deps.db
         .transaction(async |tx| {
@@ -47,7 +51,7 @@ pub async fn set_hold(
             // An upgrade that awaits approval is then withdrawn.
             tasks::service::hasten(tx, id.0).await?;
             store::add_event(tx, deps.ids, found.place(), (kind, &message), None).await?;
-            record_named(tx, ctx, &found, name, json!({ "reason": reason })).await?;
+            record(tx, &ctx.actor, &found.instance, name, json!({ "reason": reason })).await?;
             Ok(reload(tx, ctx, id).await?)
         })
         .await

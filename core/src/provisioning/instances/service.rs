@@ -19,7 +19,7 @@ use super::{
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
 use crate::platform::access::{Actor, Ctx, Permission, Scope};
-use crate::platform::audit::{self, Action, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
@@ -30,7 +30,6 @@ use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::{InvalidField, hidden};
 
 const EVENTS_MAX: i64 = 50;
-const REFRESH: ActionName = ActionName("instance.refresh");
 
 /// Orders an instance: its row and the task that builds it, in the caller's transaction.
 #[plumbline_macros::boxed]
@@ -185,7 +184,7 @@ pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInst
             if let Some(workspace) = &workspace {
                 module_health::ensure_check(tx, deps, workspace, id).await?;
             }
-            record_named(tx, ctx, &found, REFRESH, json!({})).await?;
+            record(tx, &ctx.actor, &found.instance, Action::InstanceRefresh, json!({})).await?;
             Ok(reload(tx, ctx, id).await?)
         })
         .await
@@ -296,21 +295,11 @@ pub(super) async fn record_of(
     audit::service::record(tx, &entry(actor, place, action, details)).await
 }
 
-pub(super) async fn record_named(
-    tx: &Tx<'_>,
-    ctx: &Ctx,
-    found: &StoredInstance,
-    action: ActionName,
-    details: Value,
-) -> Result<(), DbError> {
-    audit::service::record_named(tx, &entry(&ctx.actor, found.place(), action, details)).await
-}
-
-pub(super) fn entry<A>(
+pub(super) fn entry(
     actor: &Actor,
     (unit, id): (BusinessUnitId, InstanceId),
-    action: A,
+    action: Action,
     details: Value,
-) -> Entry<A> {
+) -> Entry {
     Entry::new(Some(unit), actor.clone(), action, "instance", id, details)
 }

@@ -10,13 +10,10 @@ use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-
-const CREATE: ActionName = ActionName("host_alias.create");
-const DELETE: ActionName = ActionName("host_alias.delete");
 
 /// Aliases of one business unit.
 const ALIASES_MAX: usize = 20;
@@ -43,7 +40,7 @@ pub async fn ensure(
         return Err(InvalidField::new("host", reason).into());
     }
     let alias = store::insert(tx, deps.ids.mint(), unit, &new).await?;
-    record(tx, ctx, &alias, CREATE).await?;
+    record(tx, ctx, &alias, Action::HostAliasCreate).await?;
     Ok(alias)
 }
 
@@ -62,7 +59,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), HostAliasErr
     let alias =
         store::delete(&tx, ctx.scope.unit(), id).await?.ok_or(HostAliasError::NotFound("host alias"))?;
     business_units::service::require_in_use::<HostAliasError>(&tx, ctx, alias.business_unit_id).await?;
-    record(&tx, ctx, &alias, DELETE).await?;
+    record(&tx, ctx, &alias, Action::HostAliasDelete).await?;
     Ok(tx.commit().await?)
 }
 
@@ -91,9 +88,9 @@ pub async fn names_unit(
     store::names_unit(query, unit, &organization.to_ascii_lowercase()).await
 }
 
-async fn record(tx: &Tx<'_>, ctx: &Ctx, alias: &HostAlias, action: ActionName) -> Result<(), DbError> {
+async fn record(tx: &Tx<'_>, ctx: &Ctx, alias: &HostAlias, action: Action) -> Result<(), DbError> {
     let details = json!({ "host": alias.host, "organization": alias.organization });
     let entry =
         Entry::new(Some(alias.business_unit_id), ctx.actor.clone(), action, "host_alias", alias.id, details);
-    audit::service::record_named(tx, &entry).await
+    audit::service::record(tx, &entry).await
 }

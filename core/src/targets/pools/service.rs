@@ -8,17 +8,10 @@ use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{AgentId, PoolId, PoolTokenId};
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-
-const CREATE: ActionName = ActionName("pool.create");
-const UPDATE: ActionName = ActionName("pool.update");
-const DELETE: ActionName = ActionName("pool.delete");
-const CREATE_TOKEN: ActionName = ActionName("pool_token.create");
-const REVOKE_TOKEN: ActionName = ActionName("pool_token.revoke");
-const CONFIRM_STOPPED: ActionName = ActionName("agent.confirm_stopped");
 
 const NOT_FOUND: PoolError = PoolError::NotFound("pool");
 const TOKEN_PREFIX: &str = "plp_";
@@ -51,7 +44,7 @@ pub async fn create_in(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewPool) -> Re
     let pool = show(tx, ctx, settings.id).await?;
     let mut details = audited(&settings);
     details["token_id"] = json!(token.as_ref().map(|token| token.id));
-    record(tx, ctx, &settings, CREATE, details).await?;
+    record(tx, ctx, &settings, Action::PoolCreate, details).await?;
     Ok(CreatedPool { pool, token })
 }
 
@@ -84,7 +77,8 @@ pub async fn update(deps: &Deps, ctx: &Ctx, id: PoolId, change: &PoolChange) -> 
     after.check()?;
     store::update(&tx, &after).await.map_err(duplicate)?;
     let pool = show(&tx, ctx, id).await?;
-    record(&tx, ctx, &after, UPDATE, json!({ "from": audited(&before), "to": audited(&after) })).await?;
+    record(&tx, ctx, &after, Action::PoolUpdate, json!({ "from": audited(&before), "to": audited(&after) }))
+        .await?;
     tx.commit().await?;
     Ok(pool)
 }
@@ -99,7 +93,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: PoolId) -> Result<(), PoolError>
         return Err(PoolError::InUse(reason));
     }
     store::delete(&tx, id).await?;
-    record(&tx, ctx, &pool, DELETE, json!({})).await?;
+    record(&tx, ctx, &pool, Action::PoolDelete, json!({})).await?;
     Ok(tx.commit().await?)
 }
 
@@ -110,7 +104,7 @@ pub async fn add_token(deps: &Deps, ctx: &Ctx, id: PoolId) -> Result<IssuedPoolT
     let tx = conn.begin().await?;
     let pool = lock(&tx, ctx, id).await?;
     let token = issue(&tx, deps, &pool).await?;
-    record(&tx, ctx, &pool, CREATE_TOKEN, json!({ "token_id": token.id })).await?;
+    record(&tx, ctx, &pool, Action::PoolTokenCreate, json!({ "token_id": token.id })).await?;
     tx.commit().await?;
     Ok(token)
 }
@@ -126,7 +120,7 @@ pub async fn revoke_token(deps: &Deps, ctx: &Ctx, id: PoolId, token: PoolTokenId
     if !store::revoke_token(&tx, id, token).await? {
         return Err(PoolError::NotFound("pool token"));
     }
-    record(&tx, ctx, &pool, REVOKE_TOKEN, json!({ "token_id": token })).await?;
+    record(&tx, ctx, &pool, Action::PoolTokenRevoke, json!({ "token_id": token })).await?;
     Ok(tx.commit().await?)
 }
 
@@ -137,13 +131,13 @@ pub(crate) async fn mark_stopped(
     ctx: &Ctx,
     id: PoolId,
     agent: AgentId,
-) -> Result<Entry<ActionName>, PoolError> {
+) -> Result<Entry, PoolError> {
     let pool = lock(tx, ctx, id).await?;
     let (name, is_online) = store::mark_stopped(tx, id, agent).await?.ok_or(PoolError::NotFound("agent"))?;
     if is_online {
         return Err(PoolError::AgentOnline);
     }
-    Ok(entry(ctx, &pool, CONFIRM_STOPPED, json!({ "agent_id": agent, "agent": name })))
+    Ok(entry(ctx, &pool, Action::AgentConfirmStopped, json!({ "agent_id": agent, "agent": name })))
 }
 
 /// Authorizes a change, and locks the pool for it.
@@ -178,7 +172,7 @@ fn audited(pool: &PoolSettings) -> Value {
             "git_credentials": pool.git_credentials })
 }
 
-fn entry(ctx: &Ctx, pool: &PoolSettings, action: ActionName, mut details: Value) -> Entry<ActionName> {
+fn entry(ctx: &Ctx, pool: &PoolSettings, action: Action, mut details: Value) -> Entry {
     details["name"] = json!(pool.name);
     Entry::new(Some(pool.business_unit_id), ctx.actor.clone(), action, "pool", pool.id, details)
 }
@@ -187,8 +181,8 @@ async fn record(
     tx: &Tx<'_>,
     ctx: &Ctx,
     pool: &PoolSettings,
-    action: ActionName,
+    action: Action,
     details: Value,
 ) -> Result<(), DbError> {
-    audit::service::record_named(tx, &entry(ctx, pool, action, details)).await
+    audit::service::record(tx, &entry(ctx, pool, action, details)).await
 }

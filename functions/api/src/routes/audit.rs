@@ -5,7 +5,6 @@ use axum::extract::State;
 use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{RunId, UserId, WorkspaceId};
-use plumbline_core::platform::audit::service::Selection;
 use plumbline_core::platform::audit::{self, ChainId, Chains, EntryPage, Export, Filter, VerificationPage};
 use serde::Deserialize;
 
@@ -69,11 +68,11 @@ async fn list_audit_entries(
         resource_id: query.resource_id,
         from: query.from,
         to: query.to,
+        chain_id: query.chain_id,
+        exclude_reads: query.exclude_reads.unwrap_or(false),
     };
-    let selection =
-        Selection { chain_id: query.chain_id, exclude_reads: query.exclude_reads.unwrap_or(false) };
     let cursor = query.cursor.as_deref();
-    Ok(Json(audit::service::list_selected(&deps, &ctx, &filter, selection, cursor, query.limit).await?))
+    Ok(Json(audit::service::list(&deps, &ctx, &filter, cursor, query.limit).await?))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]

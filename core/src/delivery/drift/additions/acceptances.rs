@@ -10,13 +10,10 @@ use crate::delivery::runs::RunError;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::text::is_line;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::targets::workspaces::{self, Workspace};
-
-const ACCEPT: ActionName = ActionName("drift.accept");
-const REVOKE: ActionName = ActionName("drift.revoke");
 
 /// Acceptances of one workspace. Every addition is compared with each.
 const ACCEPTANCES_MAX: usize = 200;
@@ -44,7 +41,7 @@ pub async fn create(
     let acceptance =
         store::insert_acceptance(tx, deps.ids.mint(), &workspace, &selection, reason, ctx.actor.user_id())
             .await?;
-    changed(tx, ctx, &workspace, &acceptance, ACCEPT).await?;
+    changed(tx, ctx, &workspace, &acceptance, Action::DriftAccept).await?;
     Ok(acceptance)
 }
 
@@ -56,7 +53,7 @@ pub async fn revoke(deps: &Deps, ctx: &Ctx, id: WorkspaceId, acceptance: Uuid) -
     let workspace = lock(&tx, ctx, id).await?;
     let acceptance =
         store::delete_acceptance(&tx, id, acceptance).await?.ok_or(RunError::NotFound("acceptance"))?;
-    changed(&tx, ctx, &workspace, &acceptance, REVOKE).await?;
+    changed(&tx, ctx, &workspace, &acceptance, Action::DriftRevoke).await?;
     Ok(tx.commit().await?)
 }
 
@@ -104,7 +101,7 @@ async fn changed(
     ctx: &Ctx,
     workspace: &Workspace,
     acceptance: &DriftAcceptance,
-    action: ActionName,
+    action: Action,
 ) -> Result<(), RunError> {
     // A status that was stored before reports existed cannot be derived again.
     if !store::additions(tx, workspace.id).await?.is_empty() {
@@ -120,5 +117,5 @@ async fn changed(
         id,
         details,
     );
-    Ok(audit::service::record_named(tx, &entry.in_workspace(workspace.id)).await?)
+    Ok(audit::service::record(tx, &entry.in_workspace(workspace.id)).await?)
 }

@@ -9,13 +9,10 @@ use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::platform::page::{Page, PageRequest};
-
-const CREATE: ActionName = ActionName("drift_repair_rule.create");
-const DELETE: ActionName = ActionName("drift_repair_rule.delete");
 
 /// Rules of one business unit. Every check that finds drift reads them all.
 const RULES_MAX: usize = 100;
@@ -46,7 +43,7 @@ pub async fn create(
         ));
     }
     let rule = store::insert(tx, deps.ids.mint(), unit, new, ctx.actor.user_id()).await?;
-    record(tx, ctx, unit, &rule, CREATE).await?;
+    record(tx, ctx, unit, &rule, Action::DriftRepairRuleCreate).await?;
     Ok(rule)
 }
 
@@ -66,7 +63,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), RunError> {
     let deleted = store::delete(&tx, ctx.scope.unit(), id).await?;
     let (unit, rule) = deleted.ok_or(RunError::NotFound("drift repair rule"))?;
     business_units::service::require_in_use::<RunError>(&tx, ctx, unit).await?;
-    record(&tx, ctx, unit, &rule, DELETE).await?;
+    record(&tx, ctx, unit, &rule, Action::DriftRepairRuleDelete).await?;
     Ok(tx.commit().await?)
 }
 
@@ -79,10 +76,10 @@ async fn record(
     ctx: &Ctx,
     unit: BusinessUnitId,
     rule: &DriftRepairRule,
-    action: ActionName,
+    action: Action,
 ) -> Result<(), RunError> {
     let DriftRepairRule { id, name, selector, resource_types, attributes, .. } = rule;
     let details = json!({ "name": name, "selector": selector, "resource_types": resource_types, "attributes": attributes });
     let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "drift_repair_rule", id, details);
-    Ok(audit::service::record_named(tx, &entry).await?)
+    Ok(audit::service::record(tx, &entry).await?)
 }

@@ -13,12 +13,10 @@ use crate::formats::actions::Action;
 use crate::formats::ids::RunId;
 use crate::formats::notices::{DRIFT_REPAIR_REFUSED, DRIFT_REPAIR_STOPPED, Notice};
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::targets::variables::VariableError;
 use crate::targets::workspaces::Workspace;
-
-const STOP: ActionName = ActionName("drift.repair_stop");
 
 /// A check has put drift in the report. Starts a repair if the rules allow all of it, or stops repairing if it keeps returning.
 #[plumbline_macros::boxed]
@@ -65,8 +63,15 @@ async fn stop(tx: &Tx<'_>, deps: &Deps, check: &Run, reason: &str) -> Result<(),
             );
     notices::add(tx, check.id, &[notice]).await?;
     notifications::service::announce(tx, deps.ids, check, News::Drifted).await?;
-    let entry = Entry::new(Some(unit), Actor::System, STOP, "workspace", id, json!({ "reason": reason }));
-    Ok(audit::service::record_named(tx, &entry.in_workspace(id).in_run(check.id)).await?)
+    let entry = Entry::new(
+        Some(unit),
+        Actor::System,
+        Action::DriftRepairStop,
+        "workspace",
+        id,
+        json!({ "reason": reason }),
+    );
+    Ok(audit::service::record(tx, &entry.in_workspace(id).in_run(check.id)).await?)
 }
 
 /// The plan of a repair that a rule started, compared with the current rules.

@@ -17,14 +17,12 @@ use crate::formats::plans::Restoration;
 use crate::formats::protocol::RunPhase;
 use crate::platform::access::{Ctx, Scope};
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
 use crate::platform::tasks::{self, background};
 use crate::platform::{business_units, selectors};
 use crate::targets::workspaces::{self, Workspace};
-
-const RESUME: ActionName = ActionName("drift.repair_resume");
 
 /// Starts a repair that a user must approve, or returns the repair that has not ended. Wake the worker after the commit.
 #[plumbline_macros::boxed]
@@ -97,8 +95,9 @@ pub async fn resume(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<(), RunEr
         request_check(&tx, deps.ids, unit, id).await?;
     }
     let details = json!({ "stop_reason": facts.stop.map(|stop| stop.reason) });
-    let entry = Entry::new(Some(unit), ctx.actor.clone(), RESUME, "workspace", id, details);
-    audit::service::record_named(&tx, &entry.in_workspace(id)).await?;
+    let entry =
+        Entry::new(Some(unit), ctx.actor.clone(), Action::DriftRepairResume, "workspace", id, details);
+    audit::service::record(&tx, &entry.in_workspace(id)).await?;
     tx.commit().await?;
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;

@@ -10,9 +10,8 @@ use crate::formats::protocol::agents::{Checked, Description, Platform, Registere
 use crate::formats::text::is_line;
 use crate::orchestration::executors::service::{derive, hash};
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 
-const REGISTER: ActionName = ActionName("agent.register");
 pub(super) const TEXT_CHARS_MAX: usize = 255;
 const PROFILES_MAX: usize = 100;
 /// No object has this key.
@@ -75,8 +74,9 @@ impl PoolCaller {
         let details = json!({
             "pool": self.pool_name, "token_id": self.token_id, "name": agent.name, "version": agent.version,
         });
-        let entry = Entry::new(Some(self.unit), Actor::System, REGISTER, "agent", agent_id, details);
-        audit::service::record_named(&tx, &entry).await?;
+        let entry =
+            Entry::new(Some(self.unit), Actor::System, Action::AgentRegister, "agent", agent_id, details);
+        audit::service::record(&tx, &entry).await?;
         tx.commit().await?;
         Ok(Registered { agent_id, secret, pool_id: self.pool_id, pool: self.pool_name.clone() })
     }

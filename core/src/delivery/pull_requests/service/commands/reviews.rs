@@ -16,12 +16,11 @@ use crate::delivery::runs::{self, RunError, RunStatus};
 use crate::formats::forges::account_key;
 use crate::formats::ids::UserId;
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::DbError;
 use crate::platform::grants::Operation;
 use crate::targets::forges::ForgeReview;
 
-const WITHDRAW: ActionName = ActionName("run.vote_withdraw");
 /// How the comment of a review's vote starts. A vote that is carried over keeps its comment.
 const VOTE_PREFIX: &str = "Approved in forge review ";
 /// Plans that one reply names.
@@ -141,8 +140,8 @@ async fn withdraw(session: &Session<'_, '_>, user: UserId, login: &str, review: 
     for &RemovedVote { run, workspace, .. } in &removed {
         let details =
             json!({ "user_id": user, "login": login, "review_id": review, "url": session.seen.pull.url });
-        let entry = Entry::new(unit, Actor::System, WITHDRAW, "run", run, details);
-        audit::service::record_named(session.tx, &entry.in_workspace(workspace).in_run(run)).await?;
+        let entry = Entry::new(unit, Actor::System, Action::RunVoteWithdraw, "run", run, details);
+        audit::service::record(session.tx, &entry.in_workspace(workspace).in_run(run)).await?;
     }
     Ok(())
 }

@@ -9,11 +9,9 @@ use crate::delivery::pull_requests::{auto_merge, store};
 use crate::delivery::repositories::access::interrupted;
 use crate::formats::forges::PullRequestStatus;
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::DbError;
 use crate::targets::forges::{Forge, ForgeError, MergeProgress};
-
-const MERGE: ActionName = ActionName("pull_request.merge");
 
 /// Merges if that is due and `is_green`: the forge has our successful statuses. Updates the refusal in `report`.
 pub(crate) async fn attempt(
@@ -87,9 +85,15 @@ async fn record(deps: &Deps, pull: &PullRequest) -> Result<(), DbError> {
     let tx = conn.begin().await?;
     if store::merges::end_merging(&tx, pull.id, &pull.head_sha).await? {
         let details = json!({ "number": pull.number, "url": pull.url, "head_sha": pull.head_sha });
-        let entry =
-            Entry::new(Some(pull.business_unit_id), Actor::System, MERGE, "pull_request", pull.id, details);
-        audit::service::record_named(&tx, &entry).await?;
+        let entry = Entry::new(
+            Some(pull.business_unit_id),
+            Actor::System,
+            Action::PullRequestMerge,
+            "pull_request",
+            pull.id,
+            details,
+        );
+        audit::service::record(&tx, &entry).await?;
     }
     tx.commit().await
 }

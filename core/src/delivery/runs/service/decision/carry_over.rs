@@ -18,7 +18,7 @@ use crate::delivery::runs::{CarryOver, RunError, RunStatus, rules};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::Tx;
 use crate::targets::workspaces::Workspace;
 
@@ -28,7 +28,6 @@ const LAPSED: &str = "the approvals are over 7 days old, or their users can no l
 /// The parts of an effect that describe what a plan was made from, and not what it changes.
 const INPUT_PARTS: [&str; 6] =
     ["files", "configuration", "variables", "environment variables", "chart", "values"];
-const KEEP_VOTES: ActionName = ActionName("run.vote_carry_over");
 
 /// Approves the run if it can. Returns whether its plan must be discarded, because it passed its policies with an
 /// `allow_destroy` that was approved for a different plan. The caller has locked the workspace.
@@ -115,8 +114,15 @@ async fn keep_votes(
     approval_rules::service::copy_votes(tx, (from, &users), (run.id, facts.digest)).await?;
     followers::progressed(tx, deps.ids, new).await?;
     let details = json!({ "from_run_id": from, "user_ids": users, "digest": facts.digest });
-    let entry = Entry::new(Some(run.business_unit_id), Actor::System, KEEP_VOTES, "run", run.id, details);
-    audit::service::record_named(tx, &entry.in_workspace(run.workspace_id).in_run(run.id)).await?;
+    let entry = Entry::new(
+        Some(run.business_unit_id),
+        Actor::System,
+        Action::RunVoteCarryOver,
+        "run",
+        run.id,
+        details,
+    );
+    audit::service::record(tx, &entry.in_workspace(run.workspace_id).in_run(run.id)).await?;
     Ok(Ok(()))
 }
 

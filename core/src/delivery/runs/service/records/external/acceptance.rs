@@ -8,14 +8,12 @@ use crate::delivery::runs::{RunError, store};
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::protocol::RunPhase;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::state_backend::tfstates::external;
 use crate::state_backend::tfstates::pins::{self, Found};
 use crate::targets::workspaces::{self, Workspace, backends};
-
-const ACCEPT: ActionName = ActionName("state.accept_backend");
 
 /// Request to accept the backend of a workspace whose state is external. Set exactly one field.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
@@ -79,9 +77,15 @@ pub async fn accept(
         "to": found.as_ref().map(|found| json!({ "location": found.location.to_string(), "lineage": found.lineage_to_pin() })),
         "start_empty": found.as_ref().is_none_or(|found| found.is_empty),
     });
-    let entry =
-        Entry::new(Some(workspace.business_unit_id), ctx.actor.clone(), ACCEPT, "tfstate", id, details);
-    audit::service::record_named(&tx, &entry.in_workspace(id).in_run(acceptance.run_id)).await?;
+    let entry = Entry::new(
+        Some(workspace.business_unit_id),
+        ctx.actor.clone(),
+        Action::StateAcceptBackend,
+        "tfstate",
+        id,
+        details,
+    );
+    audit::service::record(&tx, &entry.in_workspace(id).in_run(acceptance.run_id)).await?;
     tx.commit().await?;
     Ok(workspace)
 }

@@ -19,7 +19,7 @@ use crate::formats::states::locations::BackendLocation;
 use crate::formats::text::abridge;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::state_backend::tfstates::pins::{self, Found, Pin};
 use crate::state_backend::tfstates::service::{BegunCopy, StagedCopy, check_copy, find_head};
@@ -28,7 +28,6 @@ use crate::targets::workspaces::former_states_store::{self, FormerState};
 use crate::targets::workspaces::selections::Selections;
 use crate::targets::workspaces::{self, Workspace, options_store};
 
-const PIN: ActionName = ActionName("state.pin");
 /// Approval rules that a notice names.
 const RULES_MAX: usize = 10;
 
@@ -90,7 +89,8 @@ pub async fn report(
         if lineage != pinned {
             let details = json!({ "location": found.location.to_string(), "lineage": lineage });
             let unit = Some(workspace.business_unit_id);
-            pinning = Some(Entry::new(unit, Actor::System, PIN, "tfstate", workspace.id, details));
+            pinning =
+                Some(Entry::new(unit, Actor::System, Action::StatePin, "tfstate", workspace.id, details));
         }
     }
     let mut begun = None;
@@ -100,7 +100,7 @@ pub async fn report(
         begun = Some((BegunCopy::register(&tx, deps, caller, tfstate).await?, tfstate));
     }
     if let Some(entry) = pinning {
-        audit::service::record_named(&tx, &entry.in_workspace(workspace.id).in_run(id)).await?;
+        audit::service::record(&tx, &entry.in_workspace(workspace.id).in_run(id)).await?;
     }
     tx.commit().await?;
     drop(conn);
