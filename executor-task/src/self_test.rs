@@ -47,7 +47,7 @@ const CHECK_USER: &str = r#"
 /// Runs the attempt.
 pub(crate) async fn run(settings: Settings, callback: Callback, bundle: SelfTestBundle) -> Outcome {
     tracing::info!("self-test started");
-    // The queue knows a self-test as an inventory scan, whose routes renew and end its lease.
+    // The routes of an inventory scan also renew and end a self-test's lease.
     let lease = callback.below("inventory");
     let (stop_sender, stop) = StopSignal::new(Duration::ZERO, RunPhase::Plan);
     let beating =

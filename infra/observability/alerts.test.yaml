@@ -22,6 +22,7 @@ tests:
       - { series: 'plumbline_unknown_releases', values: '0x85 1x4' }
       - { series: 'plumbline_tasks_dead_lettered_total{kind="inventory_scan"}', values: '0x80 1x9' }
       - { series: 'plumbline_tasks_dead_lettered_total{kind="inventory_keyless_scan"}', values: '0x80 1x9' }
+      - { series: 'plumbline_tasks_dead_lettered_total{kind="self_test"}', values: '0x80 1x9' }
       - { series: 'plumbline_inventory_scopes_stale', values: '0x55 1x34' }
       - { series: 'plumbline_drift_reports_stale', values: '0x55 1x34' }
     promql_expr_test:

@@ -3,8 +3,8 @@ groups:
   - name: plumbline
     rules:
       - alert: PlumblineTaskDeadLettered
-        # A scan that a cloud keeps throttling is not urgent; PlumblineInventoryStale reports it.
-        expr: increase(plumbline_tasks_dead_lettered_total{kind!~"inventory_scan|inventory_keyless_scan"}[15m]) > 0
+        # A scan that a cloud keeps throttling is not urgent; PlumblineInventoryStale reports it. `plumb doctor` reports a self-test.
+        expr: increase(plumbline_tasks_dead_lettered_total{kind!~"inventory_scan|inventory_keyless_scan|self_test"}[15m]) > 0
         labels: { severity: critical }
         annotations:
           summary: A {{ $labels.kind }} task failed permanently and was dead-lettered

@@ -129,22 +129,13 @@ async fn poll(
     Ok((document, task))
 }
 
-/// A task with the field that the released [`Task`] lacks.
-#[derive(Deserialize)]
-struct TaskDetail {
-    #[serde(flatten)]
-    task: Task,
-    /// Servers up to 0.5.0 omit it.
-    job: Option<String>,
-}
-
 fn list(app: &App, tasks: &Document) -> anyhow::Result<Outcome> {
     let now = Utc::now();
-    let table = Table::new(&["ID", "JOB", "STATUS", "ATTEMPTS", "CREATED", "ERROR"]).shrinking("ERROR");
-    app.table(tasks, table, "No tasks.", |TaskDetail { task, job }| {
+    let table = Table::new(&["ID", "KIND", "STATUS", "ATTEMPTS", "CREATED", "ERROR"]).shrinking("ERROR");
+    app.table(tasks, table, "No tasks.", |task: Task| {
         [
             task.id,
-            job.unwrap_or(task.kind),
+            task.kind,
             app.screen.status(&task.status),
             format!("{}/{}", task.attempts, task.attempts_max),
             ago(task.created_at, now),
@@ -153,12 +144,11 @@ fn list(app: &App, tasks: &Document) -> anyhow::Result<Outcome> {
     })
 }
 
-fn describe(screen: &Screen, TaskDetail { task, job }: TaskDetail) -> String {
+fn describe(screen: &Screen, task: Task) -> String {
     let now = Utc::now();
     let result = task.result.as_ref().and_then(|result| serde_json::to_string_pretty(result).ok());
     facts(&[
         ("task", Some(task.id.clone())),
-        ("job", job.filter(|job| *job != task.kind)),
         ("kind", Some(task.kind.clone())),
         ("subject", Some(screen.named(&task.subject_id))),
         ("status", Some(task.status.clone())),

@@ -230,12 +230,12 @@ GRANT SELECT, DELETE ON cached_downloads TO plumbline_reconciler;
 -- It registers agents, and claims for them. The reconciler removes agents that are gone.
 GRANT INSERT ON executors, tickets TO plumbline_callback;
 GRANT SELECT ON pool_tokens TO plumbline_callback;
-GRANT UPDATE (platform, overtakes, claimed_at, claimed_by) ON agent_pools TO plumbline_callback;
+GRANT UPDATE (platform, overtake_count, claimed_at, claimed_by) ON agent_pools TO plumbline_callback;
 GRANT SELECT, INSERT, UPDATE ON agents TO plumbline_callback;
 GRANT SELECT, DELETE ON agents TO plumbline_reconciler;
 GRANT SELECT ON busy_executors TO plumbline_api;
 GRANT SELECT ON pool_presence TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
-REVOKE EXECUTE ON FUNCTION keep_agent_name(), route_to_pool(), freeze_pools(), revoke_agent_tickets() FROM PUBLIC;
+REVOKE EXECUTE ON FUNCTION keep_agent_name(), route_to_pool(), freeze_pools() FROM PUBLIC;
 -- It signs tokens, and makes the keys that sign.
 GRANT SELECT, INSERT ON issuer_keys TO plumbline_callback;
 

@@ -23,7 +23,7 @@ use plumbline_core::formats::ids::TaskId;
 use plumbline_core::identity::ci_logins;
 use plumbline_core::platform::adapters::Git;
 use plumbline_core::platform::db;
-use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, Job, Lease, TaskError};
+use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, Lease, TaskError, TaskKind};
 use plumbline_core::targets::{discovery, git_credentials, workspaces};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -42,49 +42,49 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
 }
 
 async fn dispatch(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    match task.job() {
-        Job::ModuleSync => modules::tasks::sync(deps, task).await,
-        Job::RepositoryDiscover => discovery::tasks::look(deps, task).await,
-        Job::WorkspaceImport => discovery::tasks::import(deps, task).await,
-        Job::WorkspaceDeclarations => discovery::declarations::read(deps, task).await,
-        Job::WorkspaceBranches => workspaces::tasks::branches(deps, task).await,
-        Job::GitCredentialTest => git_credentials::tasks::test(deps, task).await,
-        Job::AwsAccountTest => aws_accounts::test(deps, task).await,
-        Job::AzureSubscriptionTest => azure_subscriptions::test(deps, task).await,
-        Job::GcpProjectTest => gcp_projects::test(deps, task).await,
-        Job::ClusterTest => clusters::test(deps, task).await,
-        Job::SlackTest => integrations::slack(deps, task).await,
-        Job::InfracostTest => integrations::infracost(deps, task).await,
-        Job::AwsPrices => prices::downloads::run(deps, task).await,
-        Job::PolicyCheck => policies::check(deps, task).await,
-        Job::PolicyTest => policies::test(deps, task).await,
-        Job::PolicyVerify => policies::verify(task).await,
-        Job::ChannelTest => channels::test(deps, task).await,
-        Job::Notification => channels::notify(deps, task).await,
-        Job::IssuerKeys => ci_logins::tasks::fetch_keys(deps, task).await,
-        Job::ReleaseScan => releases::scan(deps, task).await,
-        Job::RepositorySync => repositories::observation::observe(deps, task).await,
-        Job::PullRequestSync => pull_requests::observation::observe(deps, task).await,
-        Job::ForgeReport => pull_requests::publishing::publish(deps, task).await,
-        Job::ChangelogSync => changelog::tasks::sync(deps, task).await,
-        Job::InventoryScan => Box::pin(inventory::scan(deps, task)).await,
-        Job::RunPlan
-        | Job::RunApply
-        | Job::InventoryKeylessScan
-        | Job::SelfTest
-        | Job::InstanceProvision
-        | Job::InstanceUpgrade
-        | Job::InstanceVerify
-        | Job::InstancePreview
-        | Job::InstanceDeprovision => {
+    match task.kind {
+        TaskKind::ModuleSync => modules::tasks::sync(deps, task).await,
+        TaskKind::RepositoryDiscover => discovery::tasks::look(deps, task).await,
+        TaskKind::WorkspaceImport => discovery::tasks::import(deps, task).await,
+        TaskKind::WorkspaceDeclarations => discovery::declarations::read(deps, task).await,
+        TaskKind::WorkspaceBranches => workspaces::tasks::branches(deps, task).await,
+        TaskKind::GitCredentialTest => git_credentials::tasks::test(deps, task).await,
+        TaskKind::AwsAccountTest => aws_accounts::test(deps, task).await,
+        TaskKind::AzureSubscriptionTest => azure_subscriptions::test(deps, task).await,
+        TaskKind::GcpProjectTest => gcp_projects::test(deps, task).await,
+        TaskKind::ClusterTest => clusters::test(deps, task).await,
+        TaskKind::SlackTest => integrations::slack(deps, task).await,
+        TaskKind::InfracostTest => integrations::infracost(deps, task).await,
+        TaskKind::AwsPrices => prices::downloads::run(deps, task).await,
+        TaskKind::PolicyCheck => policies::check(deps, task).await,
+        TaskKind::PolicyTest => policies::test(deps, task).await,
+        TaskKind::PolicyVerify => policies::verify(task).await,
+        TaskKind::ChannelTest => channels::test(deps, task).await,
+        TaskKind::Notification => channels::notify(deps, task).await,
+        TaskKind::IssuerKeys => ci_logins::tasks::fetch_keys(deps, task).await,
+        TaskKind::ReleaseScan => releases::scan(deps, task).await,
+        TaskKind::RepositorySync => repositories::observation::observe(deps, task).await,
+        TaskKind::PullRequestSync => pull_requests::observation::observe(deps, task).await,
+        TaskKind::ForgeReport => pull_requests::publishing::publish(deps, task).await,
+        TaskKind::ChangelogSync => changelog::tasks::sync(deps, task).await,
+        TaskKind::InventoryScan => Box::pin(inventory::scan(deps, task)).await,
+        TaskKind::RunPlan
+        | TaskKind::RunApply
+        | TaskKind::InventoryKeylessScan
+        | TaskKind::SelfTest
+        | TaskKind::InstanceProvision
+        | TaskKind::InstanceUpgrade
+        | TaskKind::InstanceVerify
+        | TaskKind::InstancePreview
+        | TaskKind::InstanceDeprovision => {
             Err(FailedAttempt::Permanent("this task kind must run in an executor".into()))
         }
-        Job::StateIndex
-        | Job::ApprovalCarryOver
-        | Job::AutoApprove
-        | Job::DependencyCheck
-        | Job::ScanDispatch
-        | Job::InventoryClassify => {
+        TaskKind::StateIndex
+        | TaskKind::ApprovalCarryOver
+        | TaskKind::AutoApprove
+        | TaskKind::DependencyCheck
+        | TaskKind::ScanDispatch
+        | TaskKind::InventoryClassify => {
             Err(FailedAttempt::Permanent("this task kind must run in the worker".into()))
         }
     }

@@ -87,7 +87,6 @@ fn span_of(task: &ClaimedTask, slug: Option<&str>) -> Span {
         otel.name = format_args!("claim {}", task.kind.as_str()),
         task.id = %task.lease.task_id,
         task.kind = task.kind.as_str(),
-        task.job = task.job().as_str(),
         task.attempt = task.attempts,
         business_unit.id = %task.business_unit_id,
         business_unit.slug = slug,

@@ -13,7 +13,7 @@ use plumbline_core::delivery::{pull_requests, repositories};
 use plumbline_core::orchestration::{auto_approvals, dispatch, scan_dispatch};
 use plumbline_core::platform::db::DbError;
 use plumbline_core::platform::tasks::{
-    self, ClaimedTask, FailedAttempt, FinishedOutcome, Job, Lease, TaskClass, TaskError,
+    self, ClaimedTask, FailedAttempt, FinishedOutcome, Lease, TaskClass, TaskError, TaskKind,
 };
 use plumbline_core::provisioning::instances;
 use plumbline_core::state_backend::{inventory, resources};
@@ -130,33 +130,33 @@ async fn work(
         return advanced.map(|()| None).map_err(|error| FailedAttempt::Retry(error.to_string()));
     }
     // These change runs, in the transaction that also finishes the task.
-    let settled = match task.job() {
-        Job::RepositorySync => {
+    let settled = match task.kind {
+        TaskKind::RepositorySync => {
             repositories::sync::complete(deps, task, outbound.handle(deps, task).await?).await
         }
-        Job::PullRequestSync => {
+        TaskKind::PullRequestSync => {
             pull_requests::sync::complete(deps, task, outbound.handle(deps, task).await?).await
         }
-        Job::ApprovalCarryOver => pull_requests::carry_over::complete(deps, task).await,
-        Job::DependencyCheck => repositories::dependencies::complete(deps, task).await,
-        Job::AutoApprove => {
+        TaskKind::ApprovalCarryOver => pull_requests::carry_over::complete(deps, task).await,
+        TaskKind::DependencyCheck => repositories::dependencies::complete(deps, task).await,
+        TaskKind::AutoApprove => {
             let voted = auto_approvals::complete(deps, task).await;
             return voted.map(|()| None).map_err(|error| FailedAttempt::Retry(error.to_string()));
         }
-        Job::StateIndex => {
+        TaskKind::StateIndex => {
             let indexed = resources::tasks::index(deps, task).await?;
             additions::service::resolve_indexed(deps, task).await?;
             return bounded(indexed).map(Some);
         }
-        Job::ScanDispatch => {
+        TaskKind::ScanDispatch => {
             let started = scan_dispatch::dispatch(deps, task).await;
             return started.map(Some).map_err(|error| FailedAttempt::Retry(error.to_string()));
         }
-        Job::InventoryClassify => {
+        TaskKind::InventoryClassify => {
             return inventory::classification::run(deps, task).await.map(Some);
         }
         // Its last page finishes the task, so that the dispatch which follows sees the free slot.
-        Job::InventoryScan => return outbound.handle(deps, task).await.map(|_| None),
+        TaskKind::InventoryScan => return outbound.handle(deps, task).await.map(|_| None),
         _ => return bounded(outbound.handle(deps, task).await?).map(Some),
     };
     settled.map(|()| None).map_err(|error| {

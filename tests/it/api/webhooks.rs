@@ -363,6 +363,6 @@ async fn a_tag_queues_one_sync_of_each_module_of_its_repository() {
         assert_eq!(receipt, "queued: A sync of the repository's registry modules is queued.");
     }
 
-    assert_eq!(world.live_tasks("repository_discover").await, 1);
+    assert_eq!(world.live_tasks("module_sync").await, 1);
     assert_eq!(syncs(&world).await, (0, 0));
 }

@@ -5,8 +5,6 @@ use std::time::Duration;
 use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::orchestration::executors::service::mark_stopped;
 use plumbline_core::platform::db::Query as _;
-use plumbline_core::platform::tasks::service::enqueue;
-use plumbline_core::platform::tasks::{NewTask, TaskKind};
 use plumbline_test_support::executors::{claim_and_prepare, nonce, trade};
 
 use super::*;
@@ -69,37 +67,20 @@ async fn a_self_test_locks_its_own_workspace_reports_and_leaves_nothing_in_lists
     let statuses: Vec<_> = (0..3).map(|index| checks[index]["status"].clone()).collect();
     assert_eq!(statuses, ["ok", "failed", "not_checked"], "{checks}");
     assert_eq!(world.get("workspaces").await.1["items"].as_array().unwrap().len(), 1);
-    assert_eq!(world.get("tasks?kind=inventory_keyless_scan").await.1["items"], json!([]));
+    assert_eq!(world.get("tasks?kind=self_test").await.1["items"], json!([]));
     assert_eq!(as_root(&world, "DELETE", "admin/self-test", None).await.0, StatusCode::NO_CONTENT);
     assert_eq!(current(&world).await, Value::Null);
     assert_eq!(call("state/lock", json!({ "ID": "a" })).await, 401);
 }
 
 #[tokio::test]
-async fn a_task_is_shown_under_its_own_job_and_a_self_test_only_to_superadmins() {
+async fn the_task_of_a_self_test_is_shown_only_to_superadmins() {
     let world = started().await;
-    let (_, _, page) = as_root(&world, "GET", "tasks?kind=inventory_keyless_scan", None).await;
+    let (_, _, page) = as_root(&world, "GET", "tasks?kind=self_test", None).await;
     let task = &page["items"][0];
-    assert_eq!(task["job"], "self_test", "{page}");
+    assert_eq!([&task["kind"], &task["job"]], ["self_test"; 2], "{page}");
     let path = format!("tasks/{}", task["id"].as_str().unwrap());
     assert_eq!(world.get(&path).await.0, StatusCode::NOT_FOUND);
-
-    for (job, kind, payload) in [
-        ("module_sync", "repository_discover", json!({ "read": "module_tags" })),
-        ("workspace_declarations", "workspace_branches", json!({ "read": "declarations" })),
-        ("auto_approve", "approval_carry_over", json!({ "auto_approve": true })),
-        ("approval_carry_over", "approval_carry_over", json!({})),
-    ] {
-        let unit = serde_json::from_value(task["business_unit_id"].clone()).unwrap();
-        let mut new = NewTask::new(TaskKind::parse(kind).unwrap(), unit, uuid::Uuid::nil(), job.to_owned());
-        new.payload = payload;
-        let enqueued = world.plane.db().transaction(async |tx| enqueue(tx, world.plane.deps.ids, &new).await);
-        enqueued.await.unwrap();
-
-        let listed = world.get(&format!("tasks?kind={kind}")).await.1["items"][0].clone();
-        let shown = world.get(&format!("tasks/{}", listed["id"].as_str().unwrap())).await.1;
-        assert_eq!([&listed["job"], &shown["job"], &shown["kind"]], [job, job, kind]);
-    }
 }
 
 #[tokio::test]
@@ -112,7 +93,7 @@ async fn a_missing_worker_and_a_pause_are_named_and_a_finished_test_is_replaced(
     assert_eq!(start(&world).await.0, StatusCode::OK);
 
     assert_executor_failed(&world, "paused: upgrade").await;
-    assert_eq!(world.live_tasks("inventory_keyless_scan").await, 1);
+    assert_eq!(world.live_tasks("self_test").await, 1);
 }
 
 #[tokio::test]

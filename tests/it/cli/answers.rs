@@ -356,7 +356,7 @@ fn operators() -> Vec<Row> {
             "tasks list --kind run_plan --subject R",
             "GET /tasks?kind=run_plan&subject_id=R",
             Get("GET /tasks"),
-            "ID JOB STATUS ATTEMPTS CREATED ERROR\nT run_plan done 1/3 -",
+            "ID KIND STATUS ATTEMPTS CREATED ERROR\nT run_plan done 1/3 -",
         ),
         (
             "tasks show T",

@@ -177,8 +177,6 @@ async fn pushes_wait_for_the_earliest_window_of_their_rules_and_the_newest_is_ap
     flow.settle().await;
 
     assert_eq!(flow.last("app").await, "push apply applied");
-    let for_older_releases = "SELECT count(*) FROM auto_apply_rules WHERE max_changes < 0";
-    assert_eq!(flow.count(for_older_releases).await, 2, "every plan exceeds this limit");
 }
 
 #[tokio::test]

@@ -132,6 +132,8 @@ async fn a_replay_needs_what_the_first_time_needed() {
         let is_anybodys = matches!(
             kind,
             TaskKind::WorkspaceBranches
+                | TaskKind::WorkspaceDeclarations
+                | TaskKind::AutoApprove
                 | TaskKind::StateIndex
                 | TaskKind::ScanDispatch
                 | TaskKind::InventoryClassify

@@ -1,6 +1,6 @@
-//! A migration beside a version that is still serving.
+//! Migrations beside another release.
 
-use plumbline_core::platform::db::migrate;
+use plumbline_core::platform::db::{DbError, migrate, pending_migrations};
 use plumbline_test_support::plane::TestPlane;
 
 #[tokio::test]
@@ -22,4 +22,16 @@ async fn a_migration_that_waits_for_a_lock_lets_requests_pass_and_retries() {
     };
     let (applied, ()) = tokio::join!(migrate(&mut migrator), requests);
     assert_eq!(applied.unwrap(), 1);
+}
+
+#[tokio::test]
+async fn a_database_of_a_newer_release_is_refused_before_anything_is_applied() {
+    let plane = TestPlane::start().await;
+    let mut conn = plane.db().conn().await.unwrap();
+    conn.batch("UPDATE schema_migrations SET version = 9999 WHERE version = 1100").await.unwrap();
+
+    let refused = migrate(&mut conn).await;
+
+    assert!(matches!(refused, Err(DbError::UnknownMigration(9999))), "{refused:?}");
+    assert_eq!(pending_migrations(&conn).await.unwrap(), [1100]);
 }

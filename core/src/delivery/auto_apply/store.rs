@@ -15,8 +15,7 @@ use crate::platform::page::PageRequest;
 macro_rules! columns {
     () => {
         "id, business_unit_id, name, selector, max_risk, max_cost_increase, currency, limits, waivers, allow,
-         CASE WHEN max_changes = -1 THEN window_max_changes ELSE max_changes END AS max_changes, time_window, other_hours,
-         version, created_at, updated_at"
+         max_changes, time_window, other_hours, version, created_at, updated_at"
     };
 }
 
@@ -90,11 +89,11 @@ pub(super) async fn lock(
 const SAVE: &str = concat!(
     "INSERT INTO auto_apply_rules AS saved
         (id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, allow, limits, waivers,
-         time_window, other_hours, window_max_changes)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)
+         time_window, other_hours)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
      ON CONFLICT (id) DO UPDATE
      SET name = $3, selector = $4, max_risk = $5, max_changes = $6, max_cost_increase = $7, currency = $8, allow = $9,
-         limits = $10, waivers = $11, time_window = $12, other_hours = $13, window_max_changes = $14,
+         limits = $10, waivers = $11, time_window = $12, other_hours = $13,
          version = saved.version + 1, updated_at = plumbline_now()
      RETURNING ",
     columns!()
@@ -107,16 +106,13 @@ pub(super) async fn save(
     unit: BusinessUnitId,
     new: &NewAutoApplyRule,
 ) -> Result<AutoApplyRule, DbError> {
-    // A release that does not know the window must approve nothing; see the column's migration.
-    let (max_changes, window_max_changes) =
-        if new.window.is_some() { (Some(-1_i32), new.max_changes) } else { (new.max_changes, None) };
-    let params: [&dyn Param; 14] = [
+    let params: [&dyn Param; 13] = [
         &id,
         &unit,
         &new.name,
         &json!(new.selector),
         &new.max_risk.as_str(),
-        &max_changes,
+        &new.max_changes,
         &new.max_cost_increase,
         &new.currency,
         &new.allow,
@@ -124,7 +120,6 @@ pub(super) async fn save(
         &new.waivers,
         &new.window.as_ref().map(|window| json!(window)),
         &json!(new.other_hours),
-        &window_max_changes,
     ];
     rule(&query.query_one(SAVE, &params).await?)
 }

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::store;
 use crate::formats::ids::{BusinessUnitId, IdSource};
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::{self, Job, NewTask};
+use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// Syncs yield to the short tasks that runs and pull requests wait for.
 const SYNC_PRIORITY: i32 = 150;
@@ -33,7 +33,7 @@ pub(super) async fn sync(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId, id: U
 }
 
 pub(super) fn task(unit: BusinessUnitId, id: Uuid, is_poll: bool) -> NewTask {
-    let mut task = NewTask::of_job(Job::ModuleSync, unit, id);
+    let mut task = NewTask::for_subject(TaskKind::ModuleSync, unit, id);
     task.payload["is_poll"] = json!(is_poll);
     task.priority = if is_poll { POLL_PRIORITY } else { SYNC_PRIORITY };
     task

@@ -14,7 +14,7 @@ use crate::platform::business_units;
 use crate::platform::db::DbError;
 use crate::platform::tasks::service::{database, enqueue};
 use crate::platform::tasks::urgency::Work;
-use crate::platform::tasks::{ClaimedTask, FailedAttempt, Job, NewTask};
+use crate::platform::tasks::{ClaimedTask, FailedAttempt, NewTask, TaskKind};
 
 /// Downloads that one sweep queues: those of a region.
 const BATCH: i64 = 16;
@@ -39,7 +39,7 @@ pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
         for id in &due {
             let mut task = NewTask {
                 priority: Work::Background.priority(),
-                ..NewTask::of_job(Job::AwsPrices, *unit, *id)
+                ..NewTask::for_subject(TaskKind::AwsPrices, *unit, *id)
             };
             task.payload["url"] = json!(url);
             enqueue(&tx, deps.ids, &task).await?;

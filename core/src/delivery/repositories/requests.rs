@@ -7,7 +7,7 @@ use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId,
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::sweep_failures;
-use crate::platform::tasks::{self, Job, NewTask};
+use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// Queues a sync unless one is queued. Wake the worker after the commit.
 pub(crate) async fn sync(
@@ -20,7 +20,7 @@ pub(crate) async fn sync(
 }
 
 pub(super) fn sync_task(unit: BusinessUnitId, id: RepositoryId) -> NewTask {
-    NewTask::of_job(Job::RepositorySync, unit, id.0)
+    NewTask::for_subject(TaskKind::RepositorySync, unit, id.0)
 }
 
 /// Links the workspaces that are new or have a new URL, in one transaction per URL.
@@ -57,7 +57,7 @@ pub(super) async fn link(
 }
 
 pub(crate) fn pull_sync_task(unit: BusinessUnitId, id: PullRequestId) -> NewTask {
-    NewTask::of_job(Job::PullRequestSync, unit, id.0)
+    NewTask::for_subject(TaskKind::PullRequestSync, unit, id.0)
 }
 
 /// Queues a sync of each open pull request that affects a workspace.

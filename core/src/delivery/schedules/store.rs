@@ -12,7 +12,7 @@ use crate::platform::page::PageRequest;
 macro_rules! columns {
     () => {
         "id, business_unit_id, workspace_id, name, command, cron, time_zone, next_due_at, last_due_at, last_refusal,
-         last_run_id, version, created_by, created_at, updated_at, (approved_command = command) IS TRUE AS auto_approve,
+         last_run_id, version, created_by, created_at, updated_at, auto_approve,
          (SELECT r.status FROM runs r WHERE r.id = last_run_id) AS last_run_status"
     };
 }
@@ -70,8 +70,8 @@ pub(super) struct Place {
 
 const INSERT: &str = concat!(
     "INSERT INTO schedules (id, business_unit_id, workspace_id, created_by, name, command, cron, time_zone, next_due_at,
-                            grantee_id, approved_command)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, CASE WHEN $11 THEN $6 END) RETURNING ",
+                            grantee_id, auto_approve)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) RETURNING ",
     columns!()
 );
 
@@ -162,7 +162,7 @@ const UPDATE: &str = concat!(
     "UPDATE schedules
      SET name = $2, command = $3, cron = $4, time_zone = $5, next_due_at = $6, version = version + 1,
          grantee_id = $7, updated_at = plumbline_now(), updated_by = coalesce($8, updated_by),
-         command_set_by = CASE WHEN command = $3 THEN command_set_by ELSE $8 END, approved_command = CASE WHEN $9 THEN $3 END
+         command_set_by = CASE WHEN command = $3 THEN command_set_by ELSE $8 END, auto_approve = $9
      WHERE id = $1 RETURNING ",
     columns!()
 );

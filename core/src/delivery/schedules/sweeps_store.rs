@@ -49,7 +49,7 @@ pub(super) struct Claimed {
 // Whoever has the row locked deals with this time, or edits the schedule: then the next tick looks again.
 const CLAIM: &str = "
     SELECT business_unit_id, name, command, cron, time_zone, last_run_id, grantee_id,
-        (approved_command = command) IS TRUE AS auto_approve
+        auto_approve
     FROM schedules WHERE id = $1 AND next_due_at = $2 FOR NO KEY UPDATE SKIP LOCKED";
 
 /// Locks a schedule whose time nobody else has dealt with.

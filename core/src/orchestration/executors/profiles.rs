@@ -6,7 +6,7 @@ use crate::delivery::runs;
 use crate::platform::db::DbError;
 use crate::platform::ports::{LaunchError, LaunchRequest, Launcher};
 use crate::platform::profiles;
-use crate::platform::tasks::{ClaimedTask, Job};
+use crate::platform::tasks::{ClaimedTask, TaskKind};
 
 /// The result of the launch. The grant is checked again each time: the deployment may have changed since the run was
 /// created.
@@ -17,7 +17,7 @@ pub async fn launch(
     request: &LaunchRequest,
 ) -> Result<Result<String, LaunchError>, DbError> {
     // Its grant was checked when the test was started, at most minutes ago.
-    if let Some(profile) = task.payload["profile"].as_str().filter(|_| task.job() == Job::SelfTest) {
+    if let Some(profile) = task.payload["profile"].as_str().filter(|_| task.kind == TaskKind::SelfTest) {
         return Ok(launcher.launch_profile(request, profile).await);
     }
     let pinned = match runs::tasks::run_of(task.kind, task.subject_id) {

@@ -259,16 +259,15 @@ pub(super) async fn find_instance_by_token(
     }))
 }
 
-const INVENTORY_BY_TOKEN: &str =
-    "SELECT id, business_unit_id, task_id, lease_token FROM executors WHERE token_hash = $1 AND kind = $2";
+const INVENTORY_BY_TOKEN: &str = "SELECT id, business_unit_id, task_id, lease_token FROM executors WHERE token_hash = $1 AND kind = ANY ($2)";
 
-/// The attempt of an inventory scan that a token belongs to.
+/// The attempt of an inventory scan or a self-test that a token belongs to. Both renew and end their lease by the same routes.
 pub(super) async fn find_inventory_by_token(
     query: &impl Query,
     token_hash: &[u8],
 ) -> Result<Option<InventoryCaller>, DbError> {
-    let kind = TaskKind::InventoryKeylessScan.as_str();
-    Ok(query.query_opt(INVENTORY_BY_TOKEN, &[&token_hash, &kind]).await?.map(|row| InventoryCaller {
+    let kinds = vec![TaskKind::InventoryKeylessScan.as_str(), TaskKind::SelfTest.as_str()];
+    Ok(query.query_opt(INVENTORY_BY_TOKEN, &[&token_hash, &kinds]).await?.map(|row| InventoryCaller {
         executor_id: row.get("id"),
         business_unit_id: row.get("business_unit_id"),
         lease: Lease { task_id: row.get("task_id"), token: row.get("lease_token") },

@@ -23,7 +23,7 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::Tx;
 use crate::platform::secrets::SealError;
 use crate::platform::tasks::{
-    self, ClaimedTask, FailedAttempt, FinishedOutcome, Job, Lease, TaskError, background,
+    self, ClaimedTask, FailedAttempt, FinishedOutcome, Lease, TaskError, TaskKind, background,
 };
 use crate::provisioning::instances::{self, InstanceError};
 use crate::targets::cloud_accounts::CredentialsError;
@@ -71,7 +71,7 @@ pub async fn redeem(
         tx.commit().await?;
         return Err(ExecutorError::TicketVoid);
     }
-    if task.job() == Job::SelfTest {
+    if task.kind == TaskKind::SelfTest {
         let is_large = capabilities::require(reported, &[capabilities::LARGE_SELF_TEST]).is_ok();
         let bundle = super::self_tests::issue(tx, deps, (&ticket, &request.nonce), &task, is_large).await?;
         return Ok(Traded::SelfTest(Box::new(bundle)));
@@ -143,7 +143,7 @@ async fn required_capabilities(
 ) -> Result<Vec<&'static str>, ExecutorError> {
     let lease = task.lease;
     let mut required = Vec::new();
-    if task.job() == Job::SelfTest {
+    if task.kind == TaskKind::SelfTest {
         required.push(capabilities::SELF_TEST);
     }
     if instances::tasks::operation_of(task.kind).is_some()
@@ -164,7 +164,7 @@ async fn issue(
     task: ClaimedTask,
     request: &TradeRequest,
 ) -> Result<Traded, ExecutorError> {
-    if task.job() == Job::InventoryKeylessScan {
+    if task.kind == TaskKind::InventoryKeylessScan {
         let bundle = super::inventory::issue(tx, deps, ticket, &task, request).await?;
         return Ok(Traded::Work(Assignment::Inventory(Box::new(bundle))));
     }
@@ -416,7 +416,7 @@ async fn end_unissued(
         }
         Unissued::Outdated(why) => {
             tasks::service::finish(tx, task.lease, FinishedOutcome::Superseded, Some(&why), None).await?;
-            if task.job() == Job::InventoryKeylessScan {
+            if task.kind == TaskKind::InventoryKeylessScan {
                 background::request_dispatch(tx, deps.ids, task.business_unit_id).await?;
             }
         }

@@ -88,7 +88,7 @@ async fn judge(deps: &Deps, suspect: &Suspect, in_grace: bool) -> Result<Verdict
     }
     tx.commit().await?;
     tracing::warn!(
-        task.id = %judged.task.lease.task_id, task.kind = kind.as_str(), task.job = judged.task.job().as_str(),
+        task.id = %judged.task.lease.task_id, task.kind = kind.as_str(),
         task.attempt = judged.task.attempts, executor.reason = judged.reason.as_deref(), ?verdict,
         "a task attempt stopped responding"
     );

@@ -61,7 +61,7 @@ const CIRCUMSTANCES: &str = "
            coalesce(s.schedules, '{}') AS schedules, coalesce(s.commands, '{}') AS commands
     FROM workspaces w JOIN business_units u ON u.id = w.business_unit_id,
     LATERAL (SELECT array_agg(name ORDER BY id) AS schedules, array_agg(command ORDER BY id) AS commands FROM schedules
-             WHERE workspace_id = w.id AND approved_command = command AND next_due_at IS NOT NULL) s
+             WHERE workspace_id = w.id AND auto_approve AND next_due_at IS NOT NULL) s
     WHERE w.id = $1";
 
 pub(super) async fn circumstances(

@@ -14,7 +14,7 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::profiles;
 use crate::platform::tasks::urgency::Work;
-use crate::platform::tasks::{self, Job, NewTask};
+use crate::platform::tasks::{self, NewTask, TaskKind};
 
 const START: ActionName = ActionName("installation.self_test");
 
@@ -45,7 +45,7 @@ pub async fn start(deps: &Deps, ctx: &Ctx, new: &NewSelfTest) -> Result<SelfTest
     if !store::insert(&tx, id, unit).await? {
         return Err(SelfTestError::Running);
     }
-    let mut task = NewTask::of_job(Job::SelfTest, unit, id.0);
+    let mut task = NewTask::for_subject(TaskKind::SelfTest, unit, id.0);
     task.payload["profile"] = json!(profile);
     task.priority = Work::SelfTest.priority();
     task.requested_by = ctx.actor.user_id();

@@ -30,6 +30,11 @@ pub enum DbError {
     /// A row did not have the shape that the code expects.
     #[error("a row could not be read: {0}")]
     Row(String),
+    /// A newer release has migrated the database.
+    #[error(
+        "the database has migration {0}, which this release does not know; deploy the newer release again, or restore a backup from before the upgrade"
+    )]
+    UnknownMigration(i32),
 }
 
 impl DbError {

@@ -202,6 +202,11 @@ migrations! {
     1229 "state_names";
     1230 "aws_prices";
     1231 "rehearsals";
+    1240 "overtake_counts";
+    1241 "task_kinds";
+    1242 "use_case_triggers";
+    1243 "rule_max_changes";
+    1244 "schedule_auto_approve";
 }
 
 const CREATE_TABLE: &str = "
@@ -221,9 +226,13 @@ const LOCK_ATTEMPTS_MAX: u32 = 40;
 const LOCK_RETRY_DELAY: std::time::Duration = std::time::Duration::from_secs(2);
 
 /// Applies what is missing, each migration in its own transaction, and returns how many were applied. Two migrators
-/// at once are safe: the second waits for the first and finds nothing to do.
+/// at once are safe: the second waits for the first and finds nothing to do. Refuses a database of a newer release.
 pub async fn migrate(conn: &mut Conn) -> Result<usize, DbError> {
     conn.batch(CREATE_TABLE).await?;
+    let is_known = |version: &i32| MIGRATIONS.iter().any(|migration| migration.version == *version);
+    if let Some(version) = applied_migrations(conn).await?.into_iter().find(|version| !is_known(version)) {
+        return Err(DbError::UnknownMigration(version));
+    }
     let pending = pending_migrations(conn).await?;
     let mut applied = 0;
     for migration in MIGRATIONS.iter().filter(|migration| pending.contains(&migration.version)) {
@@ -264,10 +273,14 @@ async fn apply(conn: &mut Conn, migration: &Migration) -> Result<bool, DbError> 
 
 /// The migrations that this binary knows and the database lacks.
 pub async fn pending_migrations(query: &impl Query) -> Result<Vec<i32>, DbError> {
-    let known: Vec<i32> = query.query(APPLIED, &[]).await?.iter().map(|row| row.get(0)).collect();
+    let applied = applied_migrations(query).await?;
     Ok(MIGRATIONS
         .iter()
         .map(|migration| migration.version)
-        .filter(|version| !known.contains(version))
+        .filter(|version| !applied.contains(version))
         .collect())
+}
+
+async fn applied_migrations(query: &impl Query) -> Result<Vec<i32>, DbError> {
+    Ok(query.query(APPLIED, &[]).await?.iter().map(|row| row.get(0)).collect())
 }

@@ -1,7 +1,6 @@
-//! Every kind of task, with its stored name, class, subject and retry policy, and the jobs that are stored under it.
+//! Every kind of task, with its stored name, class, subject and retry policy.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use super::TaskClass;
 use crate::platform::access::Permission;
@@ -19,9 +18,6 @@ macro_rules! kinds {
     ($(
         $(#[$doc:meta])*
         $kind:ident => $word:literal, $class:ident, $subject:ident, $attempts:literal, $replay:expr;
-    )* @shared $(
-        $(#[$job_doc:meta])*
-        $job:ident => $job_word:literal, $shared:ident, $field:literal = $marker:literal;
     )*) => {
         /// Type of background task.
         #[derive(
@@ -66,39 +62,6 @@ macro_rules! kinds {
                 match self { $(Self::$kind => $replay,)* }
             }
         }
-
-        /// The work that a task does. [`TaskKind`] is released and cannot grow, so a newer job is stored under an existing
-        /// kind, with a marker in its payload.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum Job {
-            $($kind,)*
-            $($(#[$job_doc])* $job,)*
-        }
-
-        impl Job {
-            /// The kinds that more than one job is stored under.
-            pub(super) const SHARED_KINDS: &[TaskKind] = &[$(TaskKind::$shared,)*];
-
-            /// The name in logs and in the API.
-            pub fn as_str(self) -> &'static str {
-                match self { $(Self::$kind => $word,)* $(Self::$job => $job_word,)* }
-            }
-
-            pub(super) fn parse(kind: TaskKind, payload: &Value) -> Self {
-                match kind {
-                    $(TaskKind::$shared if payload[$field] == $marker => Self::$job,)*
-                    $(TaskKind::$kind => Self::$kind,)*
-                }
-            }
-
-            /// The kind and payload that [`Self::parse`] reads as this job.
-            pub(super) fn stored(self) -> (TaskKind, Value) {
-                match self {
-                    $(Self::$kind => (TaskKind::$kind, serde_json::json!({})),)*
-                    $(Self::$job => (TaskKind::$shared, serde_json::json!({ $field: $marker })),)*
-                }
-            }
-        }
     };
 }
 
@@ -119,9 +82,9 @@ kinds! {
     InstanceDeprovision => "instance_deprovision", Executor, Instance, 5, None;
     /// See what an upgrade would change of an instance.
     InstancePreview => "instance_preview", Executor, Instance, 2, None;
-    /// Look into a repository for directories that could become workspaces, or publish a module's tags.
+    /// Look into a repository for directories that could become workspaces.
     RepositoryDiscover => "repository_discover", Short, Other, 2, Some(AdministerWorkspaces);
-    /// List the branches of a workspace's repository, or read what its code declares.
+    /// List the branches of a workspace's repository.
     WorkspaceBranches => "workspace_branches", Short, Other, 2, Some(ReplayTasks);
     /// Import directories of a repository as workspaces.
     WorkspaceImport => "workspace_import", Short, Other, 2, Some(AdministerWorkspaces);
@@ -176,19 +139,16 @@ kinds! {
     InventoryKeylessScan => "inventory_keyless_scan", Executor, InventoryScope, 3, None;
     /// Compare a business unit's cloud listings with its states.
     InventoryClassify => "inventory_classify", Short, Other, 3, Some(ReplayTasks);
-
-    // Columns: name, the kind that the job is stored under, its marker in the payload.
-    @shared
     /// Publish a module's new tags.
-    ModuleSync => "module_sync", RepositoryDiscover, "read" = "module_tags";
+    ModuleSync => "module_sync", Short, Other, 2, Some(AdministerWorkspaces);
     /// Read what a workspace's code declares.
-    WorkspaceDeclarations => "workspace_declarations", WorkspaceBranches, "read" = "declarations";
+    WorkspaceDeclarations => "workspace_declarations", Short, Other, 2, Some(ReplayTasks);
     /// Cast the vote of `terraform apply -auto-approve`.
-    AutoApprove => "auto_approve", ApprovalCarryOver, "auto_approve" = true;
+    AutoApprove => "auto_approve", Short, Other, 8, Some(ReplayTasks);
     /// Download the prices of one AWS offer in one region.
-    AwsPrices => "aws_prices", InfracostTest, "aws_prices" = true;
+    AwsPrices => "aws_prices", Short, Other, 2, Some(AdministerIntegrations);
     /// Check in an executor what every run needs.
-    SelfTest => "self_test", InventoryKeylessScan, "self_test" = true;
+    SelfTest => "self_test", Executor, Other, 3, None;
 }
 
 impl TaskKind {

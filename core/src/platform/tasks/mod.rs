@@ -42,11 +42,9 @@ pub(crate) mod waits;
 #[cfg(feature = "store")]
 mod waits_store;
 
-pub use kinds::Job;
 #[cfg(feature = "store")]
 pub(crate) use kinds::Subject;
 pub use kinds::TaskKind;
-pub use model::TaskDetail;
 pub use model::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,
     TaskClass, TaskError, TaskStatus, TaskView,

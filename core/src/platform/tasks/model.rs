@@ -6,8 +6,8 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::TaskKind;
 use super::urgency::Work;
-use super::{Job, TaskKind};
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::formats::text::words;
 use crate::platform::access::TraceParent;
@@ -127,10 +127,9 @@ impl NewTask {
         }
     }
 
-    /// The same for a job, with the dedupe key `JOB:SUBJECT`. Add to its payload instead of replacing it.
-    pub(crate) fn of_job(job: Job, unit: BusinessUnitId, subject: uuid::Uuid) -> Self {
-        let (kind, payload) = job.stored();
-        Self { payload, ..Self::new(kind, unit, subject, format!("{}:{subject}", job.as_str())) }
+    /// Like [`Self::new`], with the dedupe key `KIND:SUBJECT`.
+    pub(crate) fn for_subject(kind: TaskKind, unit: BusinessUnitId, subject: uuid::Uuid) -> Self {
+        Self::new(kind, unit, subject, format!("{}:{subject}", kind.as_str()))
     }
 }
 
@@ -195,13 +194,6 @@ pub struct ClaimedTask {
     pub waited: Duration,
 }
 
-impl ClaimedTask {
-    /// The work to do.
-    pub fn job(&self) -> Job {
-        Job::parse(self.kind, &self.payload)
-    }
-}
-
 /// How an attempt failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FailedAttempt {
@@ -243,7 +235,6 @@ pub enum Backoff {
 
 /// Background task.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = TaskRecord)]
 pub struct TaskView {
     /// Task ID.
     pub id: TaskId,
@@ -251,6 +242,9 @@ pub struct TaskView {
     pub business_unit_id: BusinessUnitId,
     /// Task type.
     pub kind: TaskKind,
+    /// Same as `kind`.
+    #[schema(value_type = String)]
+    pub job: TaskKind,
     /// Task class, which determines the concurrency limit that applies.
     pub class: TaskClass,
     /// ID of the object that the task operates on, such as a run or an instance.
@@ -279,19 +273,6 @@ pub struct TaskView {
     pub created_at: DateTime<Utc>,
     /// Completion time.
     pub finished_at: Option<DateTime<Utc>>,
-}
-
-/// Background task.
-#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
-#[schema(as = TaskView)]
-pub struct TaskDetail {
-    /// The task's other fields.
-    #[serde(flatten)]
-    pub task: TaskView,
-    /// The work that the task does: its `kind`, or else `module_sync`, `workspace_declarations`, `auto_approve`,
-    /// `aws_prices` or `self_test`. Later releases can add jobs. Servers up to 0.5.0 omit it.
-    #[schema(required = false)]
-    pub job: String,
 }
 
 /// What can go wrong with a task.

@@ -1,7 +1,7 @@
 //! What operators may do with the queue: look, and try a dead letter once more.
 
 use super::store::{self, TaskFilter};
-use super::{Job, TaskClass, TaskDetail, TaskError, TaskStatus, enqueue_store};
+use super::{TaskClass, TaskError, TaskKind, TaskStatus, TaskView, enqueue_store};
 use crate::Deps;
 use crate::formats::ids::TaskId;
 use crate::platform::access::{Ctx, Permission};
@@ -11,45 +11,39 @@ use crate::platform::db::Tx;
 use crate::platform::page::{Page, PageRequest};
 
 /// Live and finished tasks, newest first.
-pub async fn list_detailed(
+pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
     filter: &TaskFilter,
     page: PageRequest,
-) -> Result<Page<TaskDetail>, TaskError> {
+) -> Result<Page<TaskView>, TaskError> {
     ctx.require(Permission::ReadTasks)?;
     let conn = deps.db.conn().await?;
-    let rows = store::list(&conn, ctx.scope.unit(), filter, omitted_job(ctx), page).await?;
-    Ok(Page::from_rows(rows, page.limit, |detail| detail.task.id.into()))
+    let rows = store::list(&conn, ctx.scope.unit(), filter, omitted_kind(ctx), page).await?;
+    Ok(Page::from_rows(rows, page.limit, |task| task.id.into()))
 }
 
 /// One task. Whoever asked for a short task may read it without being an operator.
-pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskDetail, TaskError> {
+pub async fn get(deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskView, TaskError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    let detail =
-        store::find(&conn, ctx.scope.unit(), omitted_job(ctx), id).await?.ok_or(TaskError::NotFound)?;
-    let task = &detail.task;
+    let task =
+        store::find(&conn, ctx.scope.unit(), omitted_kind(ctx), id).await?.ok_or(TaskError::NotFound)?;
     let own = task.class == TaskClass::Short
         && task.requested_by.is_some()
         && task.requested_by == ctx.actor.user_id();
     if !own {
         ctx.require(Permission::ReadTasks)?;
     }
-    Ok(detail)
+    Ok(task)
 }
 
 /// A dead letter's work once more: a new task, linked to the old one. The caller wakes the worker.
 #[plumbline_macros::boxed]
-pub async fn replay_detailed(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    id: TaskId,
-) -> Result<TaskDetail, TaskError> {
+pub async fn replay(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskView, TaskError> {
     ctx.require(Permission::ReplayTasks)?;
     let unit = ctx.scope.unit();
-    let old = store::find(tx, unit, Some(Job::SelfTest), id).await?.ok_or(TaskError::NotFound)?.task;
+    let old = store::find(tx, unit, Some(TaskKind::SelfTest), id).await?.ok_or(TaskError::NotFound)?;
     if old.status != TaskStatus::Dead {
         return Err(TaskError::NotReplayable("it is not dead-lettered"));
     }
@@ -69,16 +63,15 @@ pub async fn replay_detailed(
         *actor = serde_json::json!(ctx.actor);
     }
     let new = enqueue_store::insert(tx, deps.ids.mint(), &again, again.kind.attempts_max(), Some(id)).await?;
-    let detail = store::find(tx, unit, None, new).await?.ok_or(TaskError::NotFound)?;
-    let task = &detail.task;
+    let task = store::find(tx, unit, None, new).await?.ok_or(TaskError::NotFound)?;
     let details = serde_json::json!({ "replay_of": id, "kind": task.kind });
     let entry =
         Entry::new(Some(task.business_unit_id), ctx.actor.clone(), Action::TaskReplay, "task", new, details);
     audit::service::record(tx, &entry).await?;
-    Ok(detail)
+    Ok(task)
 }
 
 /// A self-test borrows a business unit, but its result describes the installation.
-fn omitted_job(ctx: &Ctx) -> Option<Job> {
-    ctx.require(Permission::AdministerPlatform).is_err().then_some(Job::SelfTest)
+fn omitted_kind(ctx: &Ctx) -> Option<TaskKind> {
+    ctx.require(Permission::AdministerPlatform).is_err().then_some(TaskKind::SelfTest)
 }

@@ -239,15 +239,14 @@ pub(crate) async fn find_recent_result(
     store::find_recent_result(query, subject, (task.kind.as_str(), &task.payload), age_max).await
 }
 
-/// The latest result of a job without parameters, whoever requested it.
-pub(crate) async fn find_job_result(
+/// The latest result of a task without a payload, whoever requested it.
+pub(crate) async fn find_subject_result(
     query: &impl Query,
-    job: super::Job,
+    kind: super::TaskKind,
     subject: (BusinessUnitId, uuid::Uuid),
     age_max: Duration,
 ) -> Result<Option<Value>, DbError> {
-    let (kind, payload) = job.stored();
-    store::find_recent_result(query, subject, (kind.as_str(), &payload), age_max).await
+    store::find_recent_result(query, subject, (kind.as_str(), &serde_json::json!({})), age_max).await
 }
 
 /// Queues a held task again. An `unburned` attempt does not count.

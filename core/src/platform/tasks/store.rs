@@ -8,8 +8,8 @@ use uuid::Uuid;
 
 use super::urgency::{OVERTAKES_MAX, Work};
 use super::{
-    ClaimedTask, FinishedOutcome, Job, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskDetail,
-    TaskKind, TaskStatus, TaskView,
+    ClaimedTask, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskKind, TaskStatus,
+    TaskView,
 };
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::platform::access::TraceParent;
@@ -284,9 +284,9 @@ pub(super) async fn list(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
     filter: &TaskFilter,
-    omitted: Option<Job>,
+    omitted: Option<TaskKind>,
     page: PageRequest,
-) -> Result<Vec<TaskDetail>, DbError> {
+) -> Result<Vec<TaskView>, DbError> {
     let rows = query
         .query(
             include_str!("sql/list.sql"),
@@ -298,39 +298,28 @@ pub(super) async fn list(
                 &page.cursor,
                 &(page.limit + 1),
                 &None::<TaskId>,
-                &omitted.map(Job::as_str),
-                &shared_kinds(),
+                &omitted.map(TaskKind::as_str),
             ],
         )
         .await?;
-    rows.iter().map(detail_from_row).collect()
+    rows.iter().map(view_from_row).collect()
 }
 
 /// One task, live or finished.
 pub(super) async fn find(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
-    omitted: Option<Job>,
+    omitted: Option<TaskKind>,
     id: TaskId,
-) -> Result<Option<TaskDetail>, DbError> {
+) -> Result<Option<TaskView>, DbError> {
     let none = (None::<&str>, None::<Uuid>);
     let row = query
         .query_opt(
             include_str!("sql/list.sql"),
-            &[
-                &unit,
-                &none.0,
-                &none.0,
-                &none.1,
-                &none.1,
-                &1_i64,
-                &Some(id),
-                &omitted.map(Job::as_str),
-                &shared_kinds(),
-            ],
+            &[&unit, &none.0, &none.0, &none.1, &none.1, &1_i64, &Some(id), &omitted.map(TaskKind::as_str)],
         )
         .await?;
-    row.as_ref().map(detail_from_row).transpose()
+    row.as_ref().map(view_from_row).transpose()
 }
 
 const FIND_RECENT_RESULT: &str = "
@@ -396,17 +385,14 @@ pub(crate) fn claimed_from_row(row: &Row) -> Result<ClaimedTask, DbError> {
     }))
 }
 
-fn shared_kinds() -> Vec<&'static str> {
-    Job::SHARED_KINDS.iter().map(|kind| kind.as_str()).collect()
-}
-
-fn detail_from_row(row: &Row) -> Result<TaskDetail, DbError> {
+fn view_from_row(row: &Row) -> Result<TaskView, DbError> {
     let kind = kind_from_row(row)?;
     let status: &str = row.get("status");
-    let task = from_row!(TaskView {
+    Ok(from_row!(TaskView {
         id,
         business_unit_id,
         kind: kind,
+        job: kind,
         class: if row.get::<_, &str>("class") == TaskClass::Short.as_str() {
             TaskClass::Short
         } else {
@@ -427,9 +413,7 @@ fn detail_from_row(row: &Row) -> Result<TaskDetail, DbError> {
         created_at,
         finished_at,
         ..row
-    });
-    let job = Job::parse(kind, &row.get::<_, Option<Value>>("payload").unwrap_or_default());
-    Ok(TaskDetail { task, job: job.as_str().to_owned() })
+    }))
 }
 
 // Waits for nobody: callers hold what comes later in the order of locks, and a task that is missed only takes its time.

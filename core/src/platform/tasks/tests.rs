@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::json;
-
 use super::*;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -17,23 +15,6 @@ fn silent(kind: TaskKind, phase: LeasePhase) -> Silent {
         lease_expired: true,
         wall_clock_passed: false,
         unstarted: 1,
-    }
-}
-
-#[test]
-fn jobs_are_stored_as_released_servers_store_them() {
-    for (job, kind, payload) in [
-        (Job::ModuleSync, TaskKind::RepositoryDiscover, json!({ "read": "module_tags" })),
-        (Job::WorkspaceDeclarations, TaskKind::WorkspaceBranches, json!({ "read": "declarations" })),
-        (Job::AutoApprove, TaskKind::ApprovalCarryOver, json!({ "auto_approve": true })),
-        (Job::SelfTest, TaskKind::InventoryKeylessScan, json!({ "self_test": true })),
-    ] {
-        assert_eq!(Job::parse(kind, &payload), job);
-        assert_eq!(Job::parse(TaskKind::RunPlan, &payload), Job::RunPlan);
-        assert_eq!(job.stored(), (kind, payload));
-    }
-    for &kind in TaskKind::ALL {
-        assert_eq!(Job::parse(kind, &json!({ "read": "branches" })).as_str(), kind.as_str());
     }
 }
 

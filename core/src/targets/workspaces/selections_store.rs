@@ -39,7 +39,7 @@ pub(super) async fn approval_rules(
 
 // Includes paused schedules, which any operator can resume.
 const APPROVING_SCHEDULES: &str = "
-    SELECT 'schedule' AS kind, id, name, command FROM schedules WHERE workspace_id = $1 AND approved_command = command ORDER BY id";
+    SELECT 'schedule' AS kind, id, name, command FROM schedules WHERE workspace_id = $1 AND auto_approve ORDER BY id";
 
 /// The workspace's schedules that approve their own runs.
 pub(super) async fn approving_schedules(

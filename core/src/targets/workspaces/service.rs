@@ -11,7 +11,7 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::tasks::{self, Job, NewTask};
+use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// Longest note with which a person unblocks a workspace, in characters.
 const NOTE_CHARS_MAX: usize = 1000;
@@ -83,7 +83,7 @@ pub async fn request_branches(
     ctx: &Ctx,
     id: WorkspaceId,
 ) -> Result<TaskId, WorkspaceError> {
-    request_read(tx, deps, ctx, id, Job::WorkspaceBranches).await
+    request_read(tx, deps, ctx, id, TaskKind::WorkspaceBranches).await
 }
 
 /// Asks for what the code of a workspace declares. It is the result of the task.
@@ -93,7 +93,7 @@ pub async fn request_declarations(
     ctx: &Ctx,
     id: WorkspaceId,
 ) -> Result<TaskId, WorkspaceError> {
-    request_read(tx, deps, ctx, id, Job::WorkspaceDeclarations).await
+    request_read(tx, deps, ctx, id, TaskKind::WorkspaceDeclarations).await
 }
 
 async fn request_read(
@@ -101,7 +101,7 @@ async fn request_read(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    job: Job,
+    kind: TaskKind,
 ) -> Result<TaskId, WorkspaceError> {
     ctx.require(Permission::Read)?;
     let workspace = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
@@ -111,7 +111,7 @@ async fn request_read(
     }
     // Only who asked may read the result, so two people's requests are two tasks.
     let asked_by = ctx.person()?;
-    let mut task = NewTask::of_job(job, workspace.business_unit_id, id.0);
+    let mut task = NewTask::for_subject(kind, workspace.business_unit_id, id.0);
     task.dedupe_key = format!("{}:{asked_by}", task.dedupe_key);
     task.traceparent = ctx.traceparent.clone();
     task.requested_by = Some(asked_by);

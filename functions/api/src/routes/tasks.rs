@@ -6,7 +6,7 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::platform::page::{Page, PageRequest};
-use plumbline_core::platform::tasks::{TaskDetail, TaskFilter, TaskKind, TaskStatus, operators};
+use plumbline_core::platform::tasks::{TaskFilter, TaskKind, TaskStatus, TaskView, operators};
 use serde::Deserialize;
 use uuid::Uuid;
 
@@ -40,32 +40,32 @@ struct ListTasks {
 
 /// List queued, running and finished tasks, newest first.
 #[utoipa::path(get, path = "/tasks", tag = "tasks", params(ListTasks),
-    responses((status = 200, body = Page<TaskDetail>)))]
+    responses((status = 200, body = Page<TaskView>)))]
 async fn list_tasks(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListTasks>,
-) -> Result<Json<Page<TaskDetail>>, Problem> {
+) -> Result<Json<Page<TaskView>>, Problem> {
     let filter = TaskFilter { status: query.status, kind: query.kind, subject_id: query.subject_id };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(operators::list_detailed(&deps, &ctx, &filter, page).await?))
+    Ok(Json(operators::list(&deps, &ctx, &filter, page).await?))
 }
 
 /// Get a task. Includes the result once the task has finished.
 #[utoipa::path(get, path = "/tasks/{id}", tag = "tasks", params(("id" = Uuid, Path)),
-    responses((status = 200, body = TaskDetail)))]
+    responses((status = 200, body = TaskView)))]
 async fn get_task(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<TaskId>,
-) -> Result<Json<TaskDetail>, Problem> {
-    Ok(Json(operators::get_detailed(&deps, &ctx, id).await?))
+) -> Result<Json<TaskView>, Problem> {
+    Ok(Json(operators::get(&deps, &ctx, id).await?))
 }
 
 /// Replay a dead-lettered task. Creates a new task linked to the original.
 #[utoipa::path(post, path = "/tasks/{id}/replay", tag = "tasks",
     params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
-    responses((status = 202, body = TaskDetail, description = "The new task.")))]
+    responses((status = 202, body = TaskView, description = "The new task.")))]
 async fn replay_task(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -73,8 +73,8 @@ async fn replay_task(
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, ()| {
-        let detail = operators::replay_detailed(tx, &deps, &ctx, id).await?;
-        Ok(Created::later(format!("/api/v1/tasks/{}", detail.task.id), detail))
+        let task = operators::replay(tx, &deps, &ctx, id).await?;
+        Ok(Created::later(format!("/api/v1/tasks/{}", task.id), task))
     })
     .await
 }

@@ -8,7 +8,8 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "plumbline.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
+    # Before a rollback, it fails if the database has a newer schema.
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     # The Job and its log stay until the next upgrade.
     helm.sh/hook-delete-policy: before-hook-creation
     checkov.io/skip1: CKV_K8S_11=A CPU limit would only prolong the migration

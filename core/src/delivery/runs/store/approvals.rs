@@ -50,7 +50,7 @@ pub(crate) async fn approve(query: &impl Query, id: RunId, given: &Given<'_>) ->
 // Whether the schedule `s` may approve the run `r`. A paused schedule approves nothing.
 macro_rules! schedule_approves {
     () => {
-        "s.workspace_id = r.workspace_id AND s.last_run_id = r.id AND s.approved_command = r.command AND s.next_due_at IS NOT NULL"
+        "s.workspace_id = r.workspace_id AND s.last_run_id = r.id AND s.auto_approve AND s.command = r.command AND s.next_due_at IS NOT NULL"
     };
 }
 

@@ -14,7 +14,7 @@ use crate::orchestration::executors::startup_rules::displayable;
 use crate::orchestration::executors::{ExecutorError, liveness};
 use crate::platform::ports::{LaunchRequest, Launcher};
 use crate::platform::tasks::urgency::Work;
-use crate::platform::tasks::{self, ClaimedTask, Job};
+use crate::platform::tasks::{self, ClaimedTask, TaskKind};
 
 /// Launches per call, which leaves most of the platform's launch rate to runs.
 const LAUNCHES_MAX: usize = 5;
@@ -59,7 +59,7 @@ pub async fn bind(
     task: &ClaimedTask,
 ) -> Result<Option<(ExecutorId, String)>, ExecutorError> {
     // A self-test must test the launch too.
-    if deps.overrides.warm_executors == 0 || task.job() == Job::SelfTest {
+    if deps.overrides.warm_executors == 0 || task.kind == TaskKind::SelfTest {
         return Ok(None);
     }
     let id: ExecutorId = deps.ids.mint();

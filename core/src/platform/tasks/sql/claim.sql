@@ -7,13 +7,13 @@
 -- rows are claimed than asked for. Room is a counter on the row that is locked, never a count(*): after waiting for a
 -- lock Postgres looks at the new version of the row, but a subquery still sees the old snapshot.
 unit AS MATERIALIZED (
-    SELECT q.business_unit_id, q.held_kinds, q.overtakes,
+    SELECT q.business_unit_id, q.held_kinds, q.overtake_count,
            LEAST($2, coalesce(q.running_max, $3) - q.running, (SELECT room FROM budget)) AS room
     -- Units are sorted first, then looked at one after the other, and no further than to the first that has due work
     -- and is not in other hands.
     FROM line
     CROSS JOIN LATERAL (
-        SELECT u.business_unit_id, u.running_max, u.running, u.held_kinds, u.overtakes
+        SELECT u.business_unit_id, u.running_max, u.running, u.held_kinds, u.overtake_count
         FROM queue_units u
         WHERE u.business_unit_id = line.business_unit_id AND u.class = $1
           -- Once more: this one is looked at again after the lock, on the newest version of the row.

@@ -36,14 +36,14 @@ WITH RECURSIVE budget AS MATERIALIZED (
     WHERE o.class = $1 AND o.running < coalesce(o.running_max, $3) AND (SELECT room FROM budget) > 0
     ORDER BY is_early DESC, o.last_served_at, o.business_unit_id
 ), tally AS NOT MATERIALIZED (
-    SELECT overtakes FROM unit
+    SELECT overtake_count FROM unit
 ), served AS (
     -- Also when nothing was picked: the next call must look at another unit, so an empty turn earns no early one.
     UPDATE queue_units q
     SET last_served_at = plumbline_now(), running = q.running + (SELECT count(*) FROM picked)::int,
         was_served_early = (SELECT is_early FROM line WHERE line.business_unit_id = unit.business_unit_id)
             OR (q.was_served_early AND NOT EXISTS (SELECT 1 FROM picked)),
-        overtakes = (SELECT overtakes FROM recount)
+        overtake_count = (SELECT overtake_count FROM recount)
     FROM unit
     WHERE q.business_unit_id = unit.business_unit_id AND q.class = $1
 ), spent AS (

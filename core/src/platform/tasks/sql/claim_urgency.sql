@@ -14,7 +14,7 @@ oldest AS MATERIALIZED (
     -- For this claim only, it ranks between applies and interactive work.
     SELECT t.id, $12 - 1 AS priority, t.run_after
     FROM tasks t
-    WHERE t.id = (SELECT id FROM oldest) AND (SELECT overtakes FROM tally) >= $15
+    WHERE t.id = (SELECT id FROM oldest) AND (SELECT overtake_count FROM tally) >= $15
       -- Checked again after the lock. No lease means queued; a condition on the status could select a partial index.
       AND t.lease_expires_at IS NULL AND t.run_after <= (SELECT plumbline_now())
     FOR NO KEY UPDATE OF t SKIP LOCKED
@@ -26,5 +26,5 @@ oldest AS MATERIALIZED (
     LIMIT (SELECT room FROM unit)
 ), recount AS NOT MATERIALIZED (
     SELECT CASE WHEN EXISTS (SELECT id FROM oldest EXCEPT SELECT id FROM picked)
-        THEN (SELECT overtakes FROM tally) + (SELECT count(*) FROM picked WHERE priority >= $12)::int ELSE 0 END AS overtakes
+        THEN (SELECT overtake_count FROM tally) + (SELECT count(*) FROM picked WHERE priority >= $12)::int ELSE 0 END AS overtake_count
 ),

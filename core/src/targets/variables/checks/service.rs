@@ -10,7 +10,7 @@ use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
-use crate::platform::tasks::{self, Job};
+use crate::platform::tasks::{self, TaskKind};
 use crate::targets::variables::rules::OWNER_VARIABLES_MAX;
 use crate::targets::variables::service::find_owner;
 use crate::targets::variables::{InvalidVariable, Owner, VariableError, store};
@@ -94,8 +94,8 @@ async fn find_code(
     age_max: Duration,
 ) -> Result<Option<Vec<Declared>>, DbError> {
     let result =
-        tasks::service::find_job_result(query, Job::WorkspaceDeclarations, (unit, id.0), age_max).await?;
-    // During an upgrade, an older function completes this task with a list of branches.
+        tasks::service::find_subject_result(query, TaskKind::WorkspaceDeclarations, (unit, id.0), age_max)
+            .await?;
     let code = result.and_then(|result| serde_json::from_value::<Code>(result).ok());
     Ok(code.filter(|code| code.commit_sha.is_some()).map(|code| code.variables))
 }

@@ -13,7 +13,8 @@ use super::*;
 async fn cast_vote(world: &WorkspaceFixture) {
     let deps = world.plane.as_function(Function::Worker);
     let claimed = tasks::service::claim(&deps.db, TaskClass::Short, "test", 5, &deps.limits).await.unwrap();
-    let vote = claimed.iter().find(|task| task.job() == tasks::Job::AutoApprove).expect("a vote is queued");
+    let vote =
+        claimed.iter().find(|task| task.kind == tasks::TaskKind::AutoApprove).expect("a vote is queued");
     auto_approvals::complete(&deps, vote).await.unwrap();
 }
 

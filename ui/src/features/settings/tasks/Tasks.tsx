@@ -18,7 +18,7 @@ import { UserName } from "@/features/users/UserName";
 import { useWorkspaceName } from "@/features/workspaces/names";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import styles from "../Settings.module.css";
-import { labelOf, SUBJECTS, TASK_KINDS } from "./kinds";
+import { SUBJECTS, TASK_KINDS } from "./kinds";
 
 type Task = Schema<"TaskView">;
 
@@ -98,6 +98,10 @@ export function Tasks(): ReactNode {
 function TaskStatus({ task }: { task: Task }): ReactNode {
   const { label, ...look } = STATUSES[task.status];
   return <Status {...look}>{label}</Status>;
+}
+
+function labelOf({ kind }: Task): string {
+  return TASK_KINDS[kind].label;
 }
 
 function attemptsOf({ attempts, attempts_max }: Task): string {

@@ -30,9 +30,9 @@ export const TASK_KINDS: Record<Schema<"TaskKind">, TaskKind> = {
   instance_verify: { label: "Instance verification", subject: "instance" },
   instance_deprovision: { label: "Instance deletion", subject: "instance" },
   instance_preview: { label: "Instance preview", subject: "instance" },
-  repository_discover: { label: "Discovery or module sync", replay: "administer_workspaces" },
+  repository_discover: { label: "Discovery", replay: "administer_workspaces" },
   workspace_import: { label: "Workspace import", replay: "administer_workspaces" },
-  workspace_branches: { label: "Branch or variable listing", subject: "workspace", replay: "replay_tasks" },
+  workspace_branches: { label: "Branch listing", subject: "workspace", replay: "replay_tasks" },
   git_credential_test: {
     label: "Git credential test",
     subject: "credential",
@@ -66,24 +66,9 @@ export const TASK_KINDS: Record<Schema<"TaskKind">, TaskKind> = {
   inventory_scan: { label: "Inventory scan" },
   inventory_keyless_scan: { label: "Keyless inventory scan" },
   inventory_classify: { label: "Inventory classification", replay: "replay_tasks" },
+  module_sync: { label: "Module sync", replay: "administer_workspaces" },
+  workspace_declarations: { label: "Variable listing", subject: "workspace", replay: "replay_tasks" },
+  auto_approve: { label: "Automatic approval", subject: "run", replay: "replay_tasks" },
+  aws_prices: { label: "AWS price download", replay: "administer_integrations" },
+  self_test: { label: "Self-test" },
 };
-
-/** The jobs that are stored under another kind. */
-const JOBS: Partial<Record<string, string>> = {
-  module_sync: "Module sync",
-  aws_prices: "AWS price download",
-  workspace_declarations: "Variable listing",
-  auto_approve: "Automatic approval",
-  self_test: "Self-test",
-};
-
-/** The kinds whose label also covers one of these jobs. */
-const OWN_JOBS: Partial<Record<string, string>> = {
-  repository_discover: "Discovery",
-  workspace_branches: "Branch listing",
-};
-
-/** An older server sends no `job`. */
-export function labelOf({ kind, job = "" }: Schema<"TaskView">): string {
-  return JOBS[job] ?? OWN_JOBS[job] ?? TASK_KINDS[kind].label;
-}

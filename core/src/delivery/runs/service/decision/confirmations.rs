@@ -17,7 +17,7 @@ use crate::platform::access::Ctx;
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
-use crate::platform::tasks::{self, Job, NewTask};
+use crate::platform::tasks::{self, NewTask, TaskKind};
 use crate::targets::workspaces;
 
 /// Votes for the plan. Also succeeds if the run then waits for other users, or was approved concurrently. A stale or
@@ -83,7 +83,7 @@ pub async fn discard(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -
 
 /// Queues the vote of `-auto-approve`. `callback`, which stores the plan, cannot read keys or votes.
 pub(crate) async fn enqueue_vote(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<(), DbError> {
-    let task = NewTask::of_job(Job::AutoApprove, run.business_unit_id, run.id.0);
+    let task = NewTask::for_subject(TaskKind::AutoApprove, run.business_unit_id, run.id.0);
     tasks::service::enqueue_all(tx, ids, &[task]).await
 }
 

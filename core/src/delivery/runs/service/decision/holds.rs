@@ -8,7 +8,7 @@ use crate::delivery::runs::store::git::UnsyncedSource;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::ids::RunId;
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::{self, Job, NewTask};
+use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// The pause doubles between these, because each retry launches an executor. A sweep ends it once the sync has succeeded.
 const SYNC_PAUSES: [Duration; 2] = [Duration::from_secs(5), Duration::from_mins(15)];
@@ -56,8 +56,8 @@ pub(super) async fn queue_sync(
     run: &StoredRun,
     source: &UnsyncedSource,
 ) -> Result<(), DbError> {
-    let task = |job, subject| NewTask::of_job(job, run.run.business_unit_id, subject);
-    let pulls = source.pull_request_ids.iter().map(|pull| task(Job::PullRequestSync, pull.0));
-    let syncs = Vec::from_iter(pulls.chain([task(Job::RepositorySync, source.repository_id.0)]));
+    let task = |kind, subject| NewTask::for_subject(kind, run.run.business_unit_id, subject);
+    let pulls = source.pull_request_ids.iter().map(|pull| task(TaskKind::PullRequestSync, pull.0));
+    let syncs = Vec::from_iter(pulls.chain([task(TaskKind::RepositorySync, source.repository_id.0)]));
     tasks::service::enqueue_all(tx, deps.ids, &syncs).await.map(drop)
 }

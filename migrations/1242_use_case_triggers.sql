@@ -1,0 +1,5 @@
+-- The use cases add a run's steps, and revoke the tickets of a pool token.
+DROP TRIGGER runs_missing_steps ON runs;
+DROP FUNCTION add_missing_steps();
+DROP TRIGGER pool_tokens_revoke_tickets ON pool_tokens;
+DROP FUNCTION revoke_agent_tickets();
