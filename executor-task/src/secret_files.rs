@@ -56,9 +56,7 @@ impl SecretFiles {
                 }
                 let content = files::decode(&variable.value).map_err(invalid)?;
                 bundle.secrets.extend(secrets_in_variables([&*variable]));
-                bundle
-                    .secrets
-                    .extend(files::text(&variable.value).into_iter().chain([files::encode(&content)]));
+                bundle.secrets.extend(files::text(&content).into_iter().chain([files::encode(&content)]));
                 let file_name = format!("{category}.{name}");
                 variable.value = directory.join(&file_name).display().to_string();
                 (variable.key, variable.is_secret) = (name, false);

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use plumbline_formats::actions::Action;
 use plumbline_formats::configurations::{read_files, set_workspace_name};
 use plumbline_formats::notices::{DEFAULT_WORKSPACE_NAME, Notice};
+use plumbline_formats::text_files::decode_lossy;
 
 use crate::error::StepError;
 use crate::files::read_left_by_child;
@@ -48,7 +49,7 @@ pub(crate) fn files(tool: &str, directory: &Path, root: &Path) -> Result<BTreeSe
 pub(crate) fn substitute(path: &Path, name: &str, root: &Path) -> Result<Option<Substituted>, StepError> {
     let before = read_left_by_child(path, FILE_BYTES_MAX).map_err(failed())?.unwrap_or_default();
     let file = links::shown(path, root);
-    let after = set_workspace_name(&file, &String::from_utf8_lossy(&before), name)
+    let after = set_workspace_name(&file, &decode_lossy(&before), name)
         .map_err(|why| StepError::Permanent(format!("terraform.workspace cannot be set in {file}: {why}")))?;
     Ok(after.map(|after| Substituted { before, after }))
 }
@@ -133,7 +134,7 @@ fn has_name(plan: impl io::Read + io::Seek, name: &str) -> io::Result<bool> {
     for file in &files {
         let mut bytes = Vec::new();
         plan.by_name(file)?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
-        let text = String::from_utf8_lossy(&bytes);
+        let text = decode_lossy(&bytes);
         // The JSON syntax escapes the quotes.
         if !text.replace('\\', "").contains(&marker) && set_workspace_name(file, &text, name) != Ok(None) {
             return Ok(false);

@@ -14,6 +14,7 @@ use plumbline_formats::configurations::{
 };
 use plumbline_formats::gates::{Finding, Severity};
 use plumbline_formats::scans::UNREADABLE_FILE;
+use plumbline_formats::text_files::decode_lossy;
 use plumbline_formats::variables::environment::INPUT_PREFIX;
 use serde_json::{Value, json};
 
@@ -231,7 +232,7 @@ impl PlannedCode {
         let Some(name) = self.workspace_name.as_deref().filter(|_| is_configuration_file(file)) else {
             return bytes;
         };
-        let rewritten = set_workspace_name(file, &String::from_utf8_lossy(&bytes), name);
+        let rewritten = set_workspace_name(file, &decode_lossy(&bytes), name);
         rewritten.ok().flatten().map_or(bytes, String::into_bytes)
     }
 

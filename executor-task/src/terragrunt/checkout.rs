@@ -7,6 +7,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::terragrunt::{commands, mocks};
+use plumbline_formats::text_files::decode_lossy;
 
 use super::CACHE;
 use crate::error::StepError;
@@ -43,7 +44,7 @@ pub(super) fn adapt(root: &Path, allows_mocks: bool, log: &Log) -> Result<Origin
     }
     for path in files {
         let Some(bytes) = read_left_by_child(&path, FILE_BYTES_MAX).map_err(failed())? else { continue };
-        let original = String::from_utf8_lossy(&bytes);
+        let original = decode_lossy(&bytes);
         let unmocked = if allows_mocks { Ok(None) } else { mocks::turn_off(&original) };
         originals.has_mocks |= unmocked != Ok(None);
         originals.reads_command |= commands::are_read(&original);

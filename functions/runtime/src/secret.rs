@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context as _;
+use plumbline_core::formats::text_files;
 use plumbline_core::platform::secrets::SecretText;
 use plumbline_secrets_manager::{Entries, SecretError, SecretsManager};
 
@@ -68,11 +69,10 @@ fn read_directory(directory: &Path) -> Result<Entries, SettingError> {
         if name.starts_with('.') || entry.path().is_dir() {
             continue;
         }
-        let text = std::fs::read_to_string(entry.path()).map_err(|error| {
-            SettingError::wrong(SECRETS_DIR, format!("cannot read the file {name}: {error}"))
-        })?;
-        // An editor's byte order mark or line ending would silently become part of a key.
-        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let unreadable =
+            |why: String| SettingError::wrong(SECRETS_DIR, format!("cannot read the file {name}: {why}"));
+        let bytes = std::fs::read(entry.path()).map_err(|error| unreadable(error.to_string()))?;
+        let text = text_files::decode(&bytes).map_err(|error| unreadable(error.to_string()))?;
         entries.insert(name, SecretText::new(text.trim_end_matches('\n')));
     }
     Ok(entries)
@@ -117,8 +117,8 @@ mod tests {
             let entries = read_directory(directory.path()).expect("readable");
             assert_eq!(entries, Entries::from([("KEY".to_owned(), SecretText::new("a b"))]), "{text:?}");
         }
-        std::fs::write(path("..data/KEY"), b"\xff\xfea\0").expect("written");
-        let error = read_directory(directory.path()).expect_err("UTF-16").to_string();
+        std::fs::write(path("..data/KEY"), b"caf\xe9").expect("written");
+        let error = read_directory(directory.path()).expect_err("Latin-1").to_string();
         assert!(error.contains(SECRETS_DIR) && error.contains("file KEY"), "{error}");
     }
 

@@ -2,6 +2,7 @@
 
 use crate::repositories::RepoUrl;
 use crate::text::words;
+use crate::text_files::trim_token;
 
 /// The verbs of the commands that users post as pull request comments.
 pub const COMMENT_VERBS: &str =
@@ -90,8 +91,7 @@ pub fn unfenced(comment: &str) -> &str {
 
 /// Whether a comment starts with the word `plumb` or `atlantis`. The command parser decides what it means.
 pub fn may_be_command(comment: &str) -> bool {
-    let first =
-        unfenced(comment).split_whitespace().next().unwrap_or_default().trim_matches(['\u{feff}', '`']);
+    let first = trim_token(unfenced(comment)).split_whitespace().next().unwrap_or_default().trim_matches('`');
     first.eq_ignore_ascii_case("plumb") || first == "atlantis"
 }
 

@@ -1,148 +1,86 @@
-//! Decodes the text files that users supply, however their editor or shell saved them.
+//! Turns the bytes of a file into text: UTF-8, or UTF-16 with a byte order mark, as Windows PowerShell writes it.
 
 use std::borrow::Cow;
-use std::io::{self, BufRead};
 
-/// The bytes are not text in a supported encoding.
+/// The bytes are not text in a supported encoding. The caller adds the file's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not UTF-8 or UTF-16 text (invalid byte on line {line}); save it as UTF-8")]
+#[error("not UTF-8 text (invalid byte on line {line}); save it as UTF-8")]
 pub struct NotText {
     /// The line of the first invalid byte, from 1.
     pub line: usize,
 }
 
-/// How a text file is encoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Encoding {
-    /// UTF-8 without a byte order mark.
-    Utf8,
-    /// UTF-8 with a byte order mark.
-    Utf8Bom,
-    /// Little-endian UTF-16, as Windows PowerShell writes it.
-    Utf16Le,
-    /// Big-endian UTF-16.
-    Utf16Be,
-}
-
-impl Encoding {
-    /// Detects the encoding from a file's first three bytes.
-    pub fn of(start: &[u8]) -> Self {
-        // Without a mark, UTF-16 is recognised by a first character in ASCII, as in YAML and JSON.
-        match start {
-            [0xEF, 0xBB, 0xBF, ..] => Self::Utf8Bom,
-            [0xFF, 0xFE, ..] | [1..=0x7F, 0, ..] => Self::Utf16Le,
-            [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] => Self::Utf16Be,
-            _ => Self::Utf8,
-        }
-    }
-
-    /// Reads one line of a stream, without its line ending, and nothing beyond it. `None` at the end.
-    pub fn read_line(self, mut reader: impl BufRead) -> io::Result<Option<String>> {
-        let mut bytes = Vec::new();
-        if matches!(self, Self::Utf8 | Self::Utf8Bom) {
-            reader.read_until(b'\n', &mut bytes)?;
-        } else {
-            let newline = if self == Self::Utf16Le { [b'\n', 0] } else { [0, b'\n'] };
-            for byte in reader.bytes() {
-                bytes.push(byte?);
-                if bytes.len().is_multiple_of(2) && bytes.ends_with(&newline) {
-                    break;
-                }
-            }
-        }
-        let line = self.decode(&bytes).map_err(|_| {
-            io::Error::new(io::ErrorKind::InvalidData, "not UTF-8 or UTF-16 text; save it as UTF-8")
-        })?;
-        Ok((!bytes.is_empty()).then(|| line.trim_end_matches(['\r', '\n']).to_owned()))
-    }
-
-    fn decode(self, bytes: &[u8]) -> Result<Cow<'_, str>, NotText> {
-        let text = match self {
-            Self::Utf16Le => utf16(bytes, u16::from_le_bytes)?,
-            Self::Utf16Be => utf16(bytes, u16::from_be_bytes)?,
-            Self::Utf8 | Self::Utf8Bom => {
-                let text = std::str::from_utf8(bytes);
-                return text.map(normalize).map_err(|error| after(&bytes[..error.valid_up_to()]));
-            }
-        };
-        Ok(normalize(&text).into_owned().into())
-    }
-}
-
-/// Reads UTF-8 or UTF-16, with or without a byte order mark, and converts CRLF to LF.
+/// The text of a file, without its byte order mark and with LF line endings.
 pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, NotText> {
-    Encoding::of(bytes).decode(bytes)
+    let (text, is_malformed) = read(bytes);
+    // UTF-32, UTF-16 without a mark and some binary files decode without an error, to NULs.
+    if is_malformed || text.contains('\0') {
+        let valid = text.split(['\0', char::REPLACEMENT_CHARACTER]).next().unwrap_or_default();
+        return Err(NotText { line: valid.split('\n').count() });
+    }
+    Ok(with_lf(text))
 }
 
-/// Like [`decode`], for a file that arrives as a JSON string.
+/// For Terraform's and Terragrunt's code, and for searches. Those tools accept invalid bytes in a comment and report them
+/// anywhere else, so here they become U+FFFD. Line endings stay, because they are part of a heredoc's value.
+pub fn decode_lossy(bytes: &[u8]) -> Cow<'_, str> {
+    read(bytes).0
+}
+
+/// Whether a file starts with a byte order mark. For callers that otherwise stream or store the bytes as they are.
+pub fn has_byte_order_mark(start: &[u8]) -> bool {
+    encoding_rs::Encoding::for_bom(start).is_some()
+}
+
+/// Like [`decode`], for a file that arrives as a string.
 pub fn normalize(text: &str) -> Cow<'_, str> {
-    let text = text.trim_start_matches('\u{feff}');
-    if text.contains("\r\n") { text.replace("\r\n", "\n").into() } else { text.into() }
+    with_lf(decode_lossy(text.as_bytes()))
 }
 
 /// A token without the byte order mark and the whitespace that its file added. Not for passwords.
 pub fn trim_token(text: &str) -> &str {
-    text.trim_start_matches('\u{feff}').trim()
+    text.trim_matches(|character: char| character.is_whitespace() || character == '\u{feff}')
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, NotText> {
-    let (pairs, odd) = bytes.as_chunks();
-    let mut text = String::with_capacity(pairs.len());
-    for character in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        match character {
-            // UTF-32 and binary files decode to NULs.
-            Ok('\0') | Err(_) => return Err(after(text.as_bytes())),
-            Ok(character) => text.push(character),
-        }
-    }
-    if odd.is_empty() { Ok(text) } else { Err(after(text.as_bytes())) }
+fn read(bytes: &[u8]) -> (Cow<'_, str>, bool) {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    (text, is_malformed)
 }
 
-fn after(valid: &[u8]) -> NotText {
-    NotText { line: valid.split(|byte| *byte == b'\n').count() }
+fn with_lf(text: Cow<'_, str>) -> Cow<'_, str> {
+    if text.contains("\r\n") { text.replace("\r\n", "\n").into() } else { text }
 }
 
 /// The text in every supported encoding.
 #[cfg(test)]
 pub(crate) fn in_every_encoding(text: &str) -> Vec<Vec<u8>> {
-    let forms = |text: String| {
-        let utf16 = |bytes: fn(u16) -> [u8; 2]| Vec::from_iter(text.encode_utf16().flat_map(bytes));
-        [utf16(u16::to_le_bytes), utf16(u16::to_be_bytes), text.as_bytes().to_vec()]
-    };
-    [text.to_owned(), format!("\u{feff}{}", text.replace('\n', "\r\n"))].into_iter().flat_map(forms).collect()
+    let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let utf16 = |bytes: fn(u16) -> [u8; 2]| Vec::from_iter(marked.encode_utf16().flat_map(bytes));
+    vec![text.into(), marked.as_bytes().to_vec(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)]
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The UTF-16 forms of U+0A0A, U+0100 and U+0A05 contain the bytes of a newline, also across characters.
-    const TEXT: &str = "a é \n\n\u{a0a}\u{100}\u{a05}\u{100}🦀\rb\u{feff}";
+    const TEXT: &str = "a é \n\n\u{fffd}🦀\rb\u{feff}";
 
     #[test]
     fn every_encoding_gives_the_same_text() {
-        for bytes in in_every_encoding(TEXT) {
-            assert_eq!(decode(&bytes).as_deref(), Ok(TEXT), "{bytes:?}");
-        }
-        for bytes in in_every_encoding("") {
-            assert_eq!(decode(&bytes).as_deref(), Ok(""), "{bytes:?}");
+        for text in [TEXT, ""] {
+            for bytes in in_every_encoding(text) {
+                assert_eq!(decode(&bytes).as_deref(), Ok(text), "{bytes:?}");
+            }
         }
         assert!(matches!(decode(TEXT.as_bytes()), Ok(Cow::Borrowed(_))), "plain UTF-8 is not copied");
-    }
-
-    #[test]
-    fn every_encoding_gives_the_same_lines() {
-        for bytes in in_every_encoding(TEXT) {
-            let (encoding, mut rest) = (Encoding::of(&bytes), bytes.as_slice());
-            let lines = Vec::from_iter(std::iter::from_fn(|| encoding.read_line(&mut rest).unwrap()));
-            assert_eq!(lines, Vec::from_iter(TEXT.split('\n')), "{bytes:?}");
-        }
+        assert_eq!(normalize("\u{feff}a\r\nb"), "a\nb");
     }
 
     #[test]
     fn other_encodings_are_refused_with_the_line() {
-        let cases: [(&str, &[u8], usize); 5] = [
+        let cases: [(&str, &[u8], usize); 6] = [
             ("Latin-1", b"a\nb\ncaf\xe9", 3),
+            ("UTF-16 without a mark", b"a\0\n\0", 1),
             ("truncated UTF-16", b"\xff\xfea\0\n\0b", 2),
             ("a lone surrogate", b"\xff\xfe\x00\xd8a\0", 1),
             ("UTF-32", b"\xff\xfe\0\0a\0\0\0", 1),
@@ -151,6 +89,10 @@ mod tests {
         for (name, bytes, line) in cases {
             assert_eq!(decode(bytes), Err(NotText { line }), "{name}");
         }
-        assert!(Encoding::Utf8.read_line(&b"caf\xe9\n"[..]).is_err());
+    }
+
+    #[test]
+    fn code_keeps_its_line_endings_and_may_have_a_comment_in_another_encoding() {
+        assert_eq!(decode_lossy(b"\xef\xbb\xbf# caf\xe9\r\na = 1"), "# caf\u{fffd}\r\na = 1");
     }
 }

@@ -33,7 +33,7 @@ pub(crate) fn of_package<'p>(module: &Module<'p>, key: &str) -> Option<&'p str> 
 fn blocks<'p>(module: &Module<'p>, at: usize) -> Vec<Vec<&'p str>> {
     let at = if module.before(at) == "default" { at - 1 } else { at };
     let from = at.checked_sub(1).map_or(0, |before| module.tokens[before].end());
-    let mut lines = module.file.text[from..module.tokens[at].start].trim_start_matches('\u{feff}').lines();
+    let mut lines = module.file.text[from..module.tokens[at].start].lines();
     let mut blocks = Vec::new();
     while lines.any(|line| line.strip_prefix('#').is_some_and(|text| text.trim() == "METADATA")) {
         blocks.push(lines.by_ref().map_while(|line| line.strip_prefix('#')).collect());

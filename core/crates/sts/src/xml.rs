@@ -11,7 +11,11 @@ pub(crate) fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
 
 /// The text of every element with this name. Empty if the document is malformed.
 pub fn texts(xml: &str, name: &str) -> Vec<String> {
-    elements(xml.trim_start_matches('\u{feff}'), name).into_iter().flatten().map(unescape).collect()
+    elements(&plumbline_formats::text_files::normalize(xml), name)
+        .into_iter()
+        .flatten()
+        .map(unescape)
+        .collect()
 }
 
 fn elements<'a>(xml: &'a str, name: &str) -> Option<Vec<&'a str>> {

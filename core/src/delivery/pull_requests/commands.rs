@@ -5,6 +5,7 @@ use crate::formats::forges::{COMMENT_VERBS, unfenced};
 use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::is_commit_id;
 use crate::formats::runs::RunOptions;
+use crate::formats::text_files::trim_token;
 
 /// The reply to `plumb help`, as plain text.
 pub(super) const HELP: &str = "Put a command in the first line of a new comment. \
@@ -35,12 +36,7 @@ pub(super) fn is_for_atlantis(comment: &str) -> bool {
 }
 
 fn first_line(comment: &str) -> &str {
-    let line = unfenced(comment)
-        .trim_start_matches('\u{feff}')
-        .split(['\n', '\r'])
-        .next()
-        .unwrap_or_default()
-        .trim();
+    let line = trim_token(unfenced(comment).split(['\n', '\r']).next().unwrap_or_default());
     // A sentence that merely begins with a command in backticks is a remark about that command.
     if line.starts_with('`') && line.ends_with('`') { line.trim_matches('`') } else { line }
 }

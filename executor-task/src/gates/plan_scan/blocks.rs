@@ -7,6 +7,7 @@ use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::Body;
 use plumbline_formats::configurations::{is_configuration_file, parse_body};
+use plumbline_formats::text_files::decode_lossy;
 use serde_json::Value;
 
 use crate::gates::planned_code::PlannedCode;
@@ -48,7 +49,7 @@ impl Blocks {
             if !is_configuration_file(&name) {
                 continue;
             }
-            let text = String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n");
+            let text = decode_lossy(bytes).replace("\r\n", "\n");
             let (file, is_json) = (code.original(path), name.ends_with(".json"));
             let parsed = if is_json { blocks.add_json(file, &text) } else { blocks.add_native(file, &text) };
             blocks.has_checked_type |= parsed.is_none();

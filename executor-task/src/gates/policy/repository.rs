@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::text_files::decode;
+use plumbline_formats::text_files::{decode, decode_lossy};
 use plumbline_policy::{SourceFile, is_gatekeeper_file, is_policy_list};
 
 use super::references::{DataPath, References};
@@ -56,7 +56,7 @@ pub(super) fn load(clone: &Path, directory: &Path) -> Result<Loaded, String> {
     for (name, path) in &tree.files {
         if POLICY_LISTS.iter().any(|list| name.rsplit('/').next() == Some(list)) {
             let bytes = read(name, path)?;
-            let text = decode(&bytes).unwrap_or_default().into_owned();
+            let text = searchable(&bytes);
             if is_policy_list(&SourceFile { path: name.clone(), text }) {
                 loaded.add(name, &bytes)?;
                 continue;
@@ -69,7 +69,7 @@ pub(super) fn load(clone: &Path, directory: &Path) -> Result<Loaded, String> {
             continue;
         }
         let bytes = read(name, path)?;
-        let text = decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes));
+        let text = searchable(&bytes);
         wanted.retain(|read| read.get(place.len()).is_none_or(|key| may_have_key(&text, key)));
         if !wanted.is_empty() {
             loaded.add(name, &bytes)?;
@@ -106,6 +106,11 @@ impl Loaded {
     }
 }
 
+/// A file in an unsupported encoding is still recognized as relevant, so that it is reported and not skipped.
+fn searchable(bytes: &[u8]) -> String {
+    decode_lossy(bytes).replace('\0', "").replace("\r\n", "\n")
+}
+
 fn read(name: &str, path: &Path) -> Result<Vec<u8>, String> {
     read_left_by_child(path, BYTES_MAX)
         .and_then(|bytes| bytes.ok_or_else(|| std::io::ErrorKind::NotFound.into()))
@@ -116,7 +121,7 @@ fn read(name: &str, path: &Path) -> Result<Vec<u8>, String> {
 fn gatekeeper_file(name: &str, path: &Path) -> Option<Vec<u8>> {
     place_of_data(name)?;
     let bytes = read(name, path).ok()?;
-    let text = decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes));
+    let text = searchable(&bytes);
     is_gatekeeper_file(&text).then_some(bytes)
 }
 

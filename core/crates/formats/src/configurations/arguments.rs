@@ -10,7 +10,7 @@ use hcl_edit::structure::{Block, Body};
 use serde_json::Value;
 
 use super::files::Files;
-use super::syntax::{each, labelled, parse, parse_native};
+use super::syntax::{each, labelled, parse_literals, parse_native_file};
 
 /// Expressions that are examined for one argument. It also ends a cycle of references.
 const STEPS_MAX: usize = 100;
@@ -37,13 +37,10 @@ impl Source {
     fn parse(files: Files) -> Option<Self> {
         let mut source = Self::default();
         for (name, bytes) in files {
-            let text = String::from_utf8_lossy(&bytes);
             if name.ends_with(".json") {
-                source.json.push(parse(&text, true).ok()?);
+                source.json.push(parse_literals(&name, &bytes).ok()?);
             } else {
-                source
-                    .native
-                    .push(parse_native(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n")).ok()?);
+                source.native.push(parse_native_file(&bytes).ok()?);
             }
         }
         Some(source)

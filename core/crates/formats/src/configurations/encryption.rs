@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::is_configuration_file;
 use super::syntax::{self, each, labelled};
+use crate::text_files::decode_lossy;
 
 /// What OpenTofu needs in order to get its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,7 +19,7 @@ impl Encryption {
     /// Reads the files of a root module, given by name. `None` if none has an `encryption` block.
     pub fn of_module<'a>(files: impl IntoIterator<Item = (&'a str, &'a [u8])>) -> Option<Self> {
         let of_file = |(name, bytes): (&str, &[u8])| {
-            let text = String::from_utf8_lossy(bytes);
+            let text = decode_lossy(bytes);
             if !is_configuration_file(name) || !text.contains("encryption") {
                 return None;
             }

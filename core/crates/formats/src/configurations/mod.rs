@@ -53,7 +53,7 @@ pub use requirements::{Argument, Assigned, Cloud, Provider, RequiredVariable, Re
 pub use side_effects::find_program_type;
 pub use syntax::assigned_names;
 pub use syntax::parse_literals;
-pub(crate) use syntax::parse_native;
+pub(crate) use syntax::{parse_native, parse_native_file};
 pub use templates::parse_templates;
 pub use uploads::{is_dropped_from_upload, is_workspace_file};
 pub use upstreams::{StateIdentity, tfe_readers, upstream_reads};

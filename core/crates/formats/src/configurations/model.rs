@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::syntax::{self, each, labelled};
+use crate::text_files::decode_lossy;
 
 /// Backend settings that identify a state and hold no credentials, in display order.
 const LOCATION_SETTINGS: [&str; 14] = [
@@ -186,7 +187,7 @@ impl Module {
         }
         let mut module = Self::default();
         for ((is_override, _, is_json), (name, bytes)) in ordered {
-            let text = String::from_utf8_lossy(bytes);
+            let text = decode_lossy(bytes);
             module.uses_workspace_name |= super::workspace_name::is_mentioned(&text);
             match syntax::parse(&text, is_json) {
                 Ok(file) => module.add(&file, is_override),

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::syntax::{each, labelled};
 use super::templates::parse_as_written;
+use crate::text_files::decode_lossy;
 
 /// The arguments that say what a provisioner does.
 const ARGUMENTS: [&str; 7] =
@@ -58,9 +59,9 @@ impl Provisioners {
         let prefix: String =
             key.split('.').filter(|name| !name.is_empty()).map(|name| format!("module.{name}.")).collect();
         // JSON can spell a key with escapes.
-        let relevant = files.iter().filter(|(name, bytes)| {
-            name.ends_with(".json") || String::from_utf8_lossy(bytes).contains("provisioner")
-        });
+        let relevant = files
+            .iter()
+            .filter(|(name, bytes)| name.ends_with(".json") || decode_lossy(bytes).contains("provisioner"));
         let parsed: Vec<_> = relevant.map(|(name, bytes)| parse_as_written(name, bytes)).collect();
         let is_whole = parsed.iter().all(Result::is_ok);
         for file in parsed.iter().flatten() {

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::StateIdentity;
 use super::upstreams::HCP_HOST;
+use crate::text_files::decode_lossy;
 
 const DATA_SOURCE: &str = "terraform_remote_state";
 const ARGUMENTS: [&str; 3] = ["backend", "config", "workspace"];
@@ -67,12 +68,12 @@ impl Redirect {
 pub fn redirect_readers(files: &[(String, Vec<u8>)], redirects: &[Redirect]) -> Option<String> {
     let mut readers = BTreeMap::<String, Vec<String>>::new();
     for (_, bytes) in files {
-        let text = String::from_utf8_lossy(bytes);
+        let text = decode_lossy(bytes);
         if !text.contains(DATA_SOURCE) {
             continue;
         }
         // A file in the JSON syntax does not parse, and may override any reader of the module.
-        let body = super::parse_body(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n")).ok()?;
+        let body = super::parse_body(&text.replace("\r\n", "\n")).ok()?;
         for block in body.get_blocks("data") {
             let [kind, name] = &block.labels[..] else { continue };
             if kind.as_str() == DATA_SOURCE {

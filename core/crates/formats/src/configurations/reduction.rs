@@ -9,7 +9,6 @@ const BACKEND_BLOCKS: [&str; 3] = ["backend", "cloud", "encryption"];
 /// The file without its resources, modules, providers and version constraints; `None` if it does not parse. OpenTofu
 /// evaluates variables and locals in a backend block, so `keeps_variables` keeps their declarations.
 pub fn backend_only(name: &str, text: &str, keeps_variables: bool) -> Option<String> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let is_kept =
         |kind: &str| kind == "terraform" || (keeps_variables && matches!(kind, "variable" | "locals"));
     if name.ends_with(".json") {
@@ -41,7 +40,7 @@ mod tests {
 
     #[test]
     fn only_the_backend_is_left_and_variables_on_request() {
-        let native = "\u{feff}terraform {\r\n  required_version = \"1.0\"\r\n  cloud {\r\n    organization = \"o\"\r\n    \
+        let native = "terraform {\r\n  required_version = \"1.0\"\r\n  cloud {\r\n    organization = \"o\"\r\n    \
                       workspaces { name = \"w\" }\r\n  }\r\n}\r\nterraform { required_version = \"2\" }\r\n\
                       variable \"v\" {}\r\nmodule \"m\" { source = \"../m\" }";
         let json = r#"{"terraform": [{"required_version": "1.0", "cloud": {"organization": "o", "workspaces": {"name": "w"}}}],

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::syntax::{labelled, parse_literals};
+use crate::text_files::decode_lossy;
 
 const TYPES: [&str; 5] =
     ["aws_lambda_invocation", "external", "local_command", "shell_script", "toolbox_external"];
@@ -10,7 +11,7 @@ const TYPES: [&str; 5] =
 /// The type of the first such block in a module's files. An error if a file that may have one cannot be parsed.
 pub fn find_program_type(files: &[(String, Vec<u8>)]) -> Result<Option<&'static str>, String> {
     for (name, bytes) in files {
-        let text = String::from_utf8_lossy(bytes);
+        let text = decode_lossy(bytes);
         // JSON can spell a key with escapes.
         if !name.ends_with(".json") && !TYPES.iter().any(|kind| text.contains(kind)) {
             continue;

@@ -7,9 +7,11 @@ use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::Body;
 use serde_json::{Map, Value, json};
 
+use crate::text_files::decode_lossy;
+
 /// Parses a file that is not part of a module, such as a var file. A name that ends in `.json` selects the JSON syntax.
 pub fn parse_literals(name: &str, bytes: &[u8]) -> Result<Value, String> {
-    parse(&String::from_utf8_lossy(bytes), name.ends_with(".json"))
+    parse(&decode_lossy(bytes), name.ends_with(".json"))
 }
 
 /// The variables that a var file sets. Empty if it cannot be parsed.
@@ -22,11 +24,15 @@ pub fn assigned_names(name: &str, bytes: &[u8]) -> Vec<String> {
 
 /// Parses one file. The error gives the position and never quotes the text, which may hold credentials.
 pub(super) fn parse(text: &str, is_json: bool) -> Result<Value, String> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     if is_json {
         return serde_json::from_str(text).map_err(|error| format!("invalid JSON: {error}"));
     }
     parse_native(&text.replace("\r\n", "\n")).map(|parsed| body(&parsed, literal))
+}
+
+/// Parses the bytes of a file in the native syntax, with LF line endings.
+pub(crate) fn parse_native_file(bytes: &[u8]) -> Result<Body, String> {
+    parse_native(&decode_lossy(bytes).replace("\r\n", "\n"))
 }
 
 /// Parses the native syntax. Terraform accepts an object with a repeated key and the parser does not, so the repetition is

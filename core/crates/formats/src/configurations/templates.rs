@@ -35,12 +35,10 @@ fn as_written(expression: &Expression) -> Value {
 }
 
 fn parse_with(name: &str, bytes: &[u8], convert: fn(&Expression) -> Value) -> Result<Value, String> {
-    let text = String::from_utf8_lossy(bytes);
     if name.ends_with(".json") {
-        return syntax::parse(&text, true);
+        return syntax::parse_literals(name, bytes);
     }
-    syntax::parse_native(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
-        .map(|file| syntax::body(&file, convert))
+    syntax::parse_native_file(bytes).map(|file| syntax::body(&file, convert))
 }
 
 fn convert(expression: &Expression) -> Value {

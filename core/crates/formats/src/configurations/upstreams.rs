@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::syntax::{self, each, labelled};
 use super::templates::{Scope, UNKNOWN};
 use super::{Backend, RemoteState};
+use crate::text_files::decode_lossy;
 
 /// Separates a backend from its named workspace in the source of an adoption.
 const WORKSPACE: &str = ", Terraform workspace ";
@@ -54,7 +55,7 @@ pub fn upstream_reads(
 pub fn tfe_readers(files: &[(String, Vec<u8>)]) -> Vec<RemoteState> {
     let mut readers = Vec::new();
     for (file, bytes) in files {
-        let text = String::from_utf8_lossy(bytes);
+        let text = decode_lossy(bytes);
         if !text.contains("tfe_outputs") {
             continue;
         }

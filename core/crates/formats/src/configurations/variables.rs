@@ -58,8 +58,7 @@ pub fn variable_blocks(files: &[(&str, &[u8])]) -> BTreeMap<String, VariableBloc
 
 /// A file in the native syntax, with each expression as its text.
 fn source_texts(bytes: &[u8]) -> Value {
-    let text = String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n");
-    let parsed = syntax::parse_native(&text);
+    let parsed = syntax::parse_native_file(bytes);
     parsed.map(|file| syntax::body(&file, |value| value.to_string().trim().into())).unwrap_or_default()
 }
 

@@ -22,7 +22,6 @@ pub fn set_workspace_name(file: &str, text: &str, name: &str) -> Result<Option<S
     if !is_mentioned(text) {
         return Ok(None);
     }
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let rewritten = if file.ends_with(".json") {
         in_json(text, name)?
     } else {

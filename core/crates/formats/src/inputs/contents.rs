@@ -95,18 +95,17 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
     if bytes.starts_with(LFS_POINTER_START) {
         return None;
     }
-    let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     Some(match format {
         Format::Symlink => Parsed::Paths(vec![escape(bytes)]),
         Format::Hcl | Format::Json => {
             let mut code =
-                if format == Format::Hcl { Code::parse_native(text) } else { Code::parse_json(text) }?;
-            code.uses_workspace_name = mentions_workspace_name(&String::from_utf8_lossy(text));
+                if format == Format::Hcl { Code::parse_native(bytes) } else { Code::parse_json(bytes) }?;
+            code.uses_workspace_name = mentions_workspace_name(&text_files::decode_lossy(bytes));
             Parsed::Code(code)
         }
-        Format::Terragrunt => Parsed::Terragrunt(Box::new(terragrunt::File::parse(text).ok()?)),
-        Format::Text if text.len() > TEXT_BYTES_MAX => Parsed::Nothing,
-        Format::Text => Parsed::Text(std::str::from_utf8(text).ok()?.to_owned()),
+        Format::Terragrunt => Parsed::Terragrunt(Box::new(terragrunt::File::parse(bytes).ok()?)),
+        Format::Text if bytes.len() > TEXT_BYTES_MAX => Parsed::Nothing,
+        Format::Text => Parsed::Text(text_files::decode(bytes).ok()?.into_owned()),
         Format::Chart => {
             let chart: Chart = yaml::from_slice(bytes, Dialect::Helm).ok()?;
             let local = |one: Dependency| one.repository?.strip_prefix("file://").map(str::to_owned);
@@ -121,7 +120,7 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
             Ok(_) | Err(_) => Parsed::Version,
         },
         Format::Version => {
-            let text = text_files::decode(text).ok()?;
+            let text = text_files::decode(bytes).ok()?;
             let has_version =
                 text.lines().map(str::trim).any(|line| !line.is_empty() && !line.starts_with('#'));
             if has_version { Parsed::Version } else { Parsed::Nothing }

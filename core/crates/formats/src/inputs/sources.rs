@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 
 use super::expressions::{Strings, may_have_path};
 use crate::configurations::{parse_body, parse_literals};
+use crate::text_files::decode_lossy;
 
 /// A file without any of these contributes nothing to a path.
 const PATH_HINTS: [&str; 7] = ["path.", "file", "..", "local", "source_", "chart", "context"];
@@ -31,7 +32,7 @@ pub(super) struct Code {
 impl Code {
     /// `None` if the file may call a module and does not parse, or if a source is not a literal and might be local.
     pub(super) fn parse_native(bytes: &[u8]) -> Option<Self> {
-        let text = String::from_utf8_lossy(bytes);
+        let text = decode_lossy(bytes);
         let may_call = may_call_module(&text);
         if !may_call && !PATH_HINTS.iter().any(|hint| text.contains(hint)) {
             return Some(Self::new(Vec::new(), Strings::default()));

@@ -12,6 +12,7 @@ use serde_json::value::RawValue;
 
 use super::numbers::{quote_ambiguous, quote_long};
 use crate::text::truncate;
+use crate::text_files;
 
 /// Why a plan could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -72,7 +73,7 @@ impl PlanUnreadable {
     }
 }
 
-/// The text of the one plan in these bytes, exactly as Terraform wrote it.
+/// The text of the one plan in these bytes, not reformatted.
 pub(crate) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, PlanUnreadable> {
     match text_of(bytes)? {
         Cow::Borrowed(text) => find_plan(text).map(Cow::Borrowed),
@@ -103,32 +104,13 @@ fn not_a_plan(why: impl Into<String>) -> PlanUnreadable {
     PlanUnreadable::NotAPlan(why.into())
 }
 
-/// UTF-8 or UTF-16, with or without a byte order mark: a shell on Windows writes the latter when output is redirected.
 fn text_of(bytes: &[u8]) -> Result<Cow<'_, str>, PlanUnreadable> {
     match bytes {
-        [] => Err(not_a_plan("it is empty")),
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => Err(not_a_plan("it is UTF-32; convert to UTF-8")),
-        [0xff, 0xfe, rest @ ..] | rest @ [1..=255, 0, ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] | rest @ [0, 1..=255, ..] => utf16(rest, u16::from_be_bytes),
         [b'P', b'K', 3, 4, ..] => {
             Err(not_a_plan("it is a binary plan file; convert it with `terraform show -json`"))
         }
         [0x1f, 0x8b, ..] => Err(not_a_plan("it is compressed")),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => match std::str::from_utf8(rest) {
-            Ok(text) => Ok(Cow::Borrowed(text)),
-            Err(error) => {
-                Err(not_a_plan(format!("it is neither UTF-8 nor UTF-16 (byte {})", error.valid_up_to())))
-            }
-        },
-    }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<Cow<'_, str>, PlanUnreadable> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let text = char::decode_utf16(pairs.iter().map(|pair| unit(*pair))).collect::<Result<String, _>>();
-    match text {
-        Ok(text) if rest.is_empty() => Ok(Cow::Owned(text)),
-        Ok(_) | Err(_) => Err(not_a_plan("it is invalid UTF-16")),
+        _ => text_files::decode(bytes).map_err(|error| not_a_plan(format!("it is {error}"))),
     }
 }
 

@@ -93,7 +93,7 @@ fn unparsed_values(file: &[u8]) -> Vec<String> {
             .map_or(text, |(_, rest)| rest);
         text.trim_matches(['"', '\'', '*'])
     }
-    let text = text_files::decode(file).unwrap_or_else(|_| String::from_utf8_lossy(file));
+    let text = text_files::decode_lossy(file).replace('\0', "");
     let lines = text.lines().map(str::trim).filter(|line| !line.starts_with('#') && !line.ends_with(':'));
     let parts = lines.flat_map(|line| line.split([',', '[', ']', '{', '}']).chain([line])).map(value);
     let values: BTreeSet<&str> = parts.filter(|part| part.len() >= UNPARSED_BYTES_MIN).collect();

@@ -28,7 +28,6 @@ pub fn adapt(text: &str) -> Result<Option<String>, String> {
     if !are_read(text) && !text.contains("_hook") {
         return Ok(None);
     }
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut insertions = Insertions::default();
     match parse_native(text) {
         Ok(body) => insertions.visit_body(&body),

@@ -14,7 +14,6 @@ pub fn turn_off(text: &str) -> Result<Option<String>, String> {
     if !text.contains("mock_outputs") {
         return Ok(None);
     }
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut edits = Vec::new();
     let unlocated = || "a dependency block has an unsupported form".to_owned();
     for block in parse_native(text)?.get_blocks("dependency") {

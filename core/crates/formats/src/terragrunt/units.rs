@@ -9,7 +9,7 @@ use super::configs::Evaluator;
 use super::environments::{Environment, location};
 use super::paths::{PathPattern, ancestors, join};
 use super::{Origin, UNIT_FILE, is_in_stack_directory};
-use crate::configurations::parse_native;
+use crate::configurations::parse_native_file;
 use crate::evaluation::Value;
 
 /// A parsed configuration file.
@@ -79,8 +79,7 @@ pub struct Unit {
 impl File {
     /// The error gives the position and never quotes the text.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
-        parse_native(text.trim_start_matches('\u{feff}')).map(Self)
+        parse_native_file(bytes).map(Self)
     }
 
     /// Whether its backend or role refers to the outputs of a dependency.

@@ -13,6 +13,9 @@ pub const PREFIX: &str = "file:";
 /// Its base64 form is the longest value of a variable.
 pub const FILE_BYTES_MAX: usize = 48 << 10;
 
+/// Less legible text than this is chance in a binary file.
+const LEGIBLE_BYTES_MIN: usize = 8;
+
 /// Whether a variable with this key is a file.
 pub fn is_file(key: &str) -> bool {
     key.starts_with(PREFIX)
@@ -38,9 +41,17 @@ pub fn decode(value: &str) -> Result<Vec<u8>, &'static str> {
     }
 }
 
-/// The content of a file as text, without a byte order mark or carriage returns. `None` for a binary file.
-pub fn text(value: &str) -> Option<String> {
-    Some(text_files::decode(&decode(value).ok()?).ok()?.into_owned())
+/// The text in which a stored file's secrets are recognized. `None` for a binary file.
+///
+/// A file is stored in any encoding. Of one that cannot be decoded, the lines that are legible without NULs still count.
+pub fn text(content: &[u8]) -> Option<String> {
+    if let Ok(text) = text_files::decode(content) {
+        return Some(text.into_owned());
+    }
+    let text = text_files::decode_lossy(content).replace('\0', "");
+    let is_illegible = |c: char| c == char::REPLACEMENT_CHARACTER || c.is_control() && c != '\t';
+    let lines = Vec::from_iter(text.lines().filter(|line| !line.contains(is_illegible)));
+    Some(lines.join("\n")).filter(|text| text.trim().len() >= LEGIBLE_BYTES_MIN)
 }
 
 #[cfg(test)]
@@ -63,8 +74,12 @@ mod tests {
     #[test]
     fn the_lines_of_a_file_are_secrets_in_any_encoding() {
         let line = "q7Zk29XwLm40PbT5rN8vHc31";
-        let text = format!("\u{feff}{line}\r\nsecond\r\n");
-        for content in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.clone().into_bytes()] {
+        let text = format!("{line}\r\ncaf\u{e9}\r\n");
+        let unmarked = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let latin1 = [line.as_bytes(), b"\ncaf\xe9"].concat();
+        for content in
+            [text_files::in_every_encoding(&format!("{line}\nsecond\n")), vec![unmarked, latin1]].concat()
+        {
             let (key, value) = ("file:key".into(), encode(&content));
             let variable = Variable { key, value, is_secret: true, is_hcl: false, warn_if_unused: false };
             assert!(secrets_in_variables([&variable]).contains(line));

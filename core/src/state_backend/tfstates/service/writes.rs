@@ -9,7 +9,7 @@ use super::{Author, StateActor, find_row, key_of, lock_row};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{IdSource, QuarantinedStateId, StateVersionId, WorkspaceId};
-use crate::formats::text_files::{self, Encoding};
+use crate::formats::text_files;
 use crate::platform::audit::{self, Action, Draft};
 use crate::platform::db::Tx;
 use crate::platform::ports::BlobStore;
@@ -255,12 +255,12 @@ pub(super) async fn discard_body(blobs: &dyn BlobStore, key: &str) {
     }
 }
 
-/// Converts a hand-uploaded file that has a byte order mark or is UTF-16. Terraform always sends Content-MD5, which
+/// Converts a hand-uploaded file that has a byte order mark. Terraform always sends Content-MD5, which
 /// identifies the exact bytes, so its writes are never changed.
 fn in_plain_utf8<'a>(write: &InlineWrite<'a>) -> InlineWrite<'a> {
     let mut plain = write.clone();
     if write.content_md5.is_none()
-        && Encoding::of(&write.body) != Encoding::Utf8
+        && text_files::has_byte_order_mark(&write.body)
         && let Ok(text) = text_files::decode(&write.body)
     {
         plain.body = text.into_owned().into();

@@ -117,7 +117,7 @@ pub fn secrets_in_variables<'a>(variables: impl IntoIterator<Item = &'a Variable
             *is_hcl || key.starts_with(INPUT_PREFIX) && value.trim_start().starts_with(['[', '{']);
         let mut parts = if is_expression { helm::expression_parts(variable) } else { Vec::new() };
         if files::is_file(key) {
-            parts.extend(files::text(value));
+            parts.extend(files::decode(value).ok().and_then(|content| files::text(&content)));
         }
         for text in parts.iter().chain([value]) {
             found.add_text(text, true);

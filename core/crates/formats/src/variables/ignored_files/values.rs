@@ -13,6 +13,7 @@ use crate::configurations::{is_backend_file, parse_native};
 use crate::protocol::Variable;
 use crate::states::locations::is_public_setting;
 use crate::text_files;
+use crate::variables::files;
 use crate::variables::imports;
 use crate::yaml::{self, Dialect, Node};
 
@@ -32,14 +33,14 @@ impl IgnoredFile {
             is_hcl,
             warn_if_unused: false,
         };
-        let Ok(text) = text_files::decode(&self.content) else { return Vec::new() };
+        let Some(text) = files::text(&self.content) else { return Vec::new() };
         let name = self.path.rsplit('/').next().unwrap_or_default();
         let has_ending = |endings: &[&str]| endings.iter().any(|ending| name.ends_with(ending));
         let found = if self.is_var_file()
             || name.split('.').skip(1).any(|part| part == "env")
                 && !has_ending(&[&HCL_ENDINGS[..], &YAML_ENDINGS].concat())
         {
-            let read = imports::read(&self.content, Some(name), None).ok();
+            let read = imports::read(text.as_bytes(), Some(name), None).ok();
             read.map(|(_, all)| Vec::from_iter(all.into_iter().map(|one| (one.key, one.value, one.is_hcl))))
         } else if has_ending(&HCL_ENDINGS) {
             self.mask_hcl(&text, "null").map(|(_, found)| found)

@@ -66,14 +66,13 @@ pub fn read(
     if bytes.len() > FILE_BYTES_MAX {
         return Err(InvalidFile::TooLarge);
     }
-    let text = text_files::decode(bytes).map_err(|error| {
-        InvalidFile::Line(error.line, "not UTF-8 or UTF-16 text; save the file as UTF-8".into())
-    })?;
+    let text = text_files::decode(bytes)
+        .map_err(|error| InvalidFile::Line(error.line, "not UTF-8 text; save the file as UTF-8".into()))?;
     let text = if text.contains('\n') { text } else { text.replace('\r', "\n").into() };
     let mut cursor = Cursor { text: &text, rest: &text };
-    if let Some(at) = text.find(['\r', '\0']) {
+    if let Some(at) = text.find('\r') {
         cursor.rest = &text[at..];
-        return cursor.fail("contains a NUL character, or a carriage return without a line feed");
+        return cursor.fail("contains a carriage return without a line feed");
     }
     let known = format.or_else(|| format_of_name(file_name?));
     let format = known.map_or_else(|| format_of_content(cursor), Ok)?;
