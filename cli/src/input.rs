@@ -1,12 +1,13 @@
 //! Reads the files and standard input that a user supplies, in any encoding that [`text_files`] accepts.
 
+use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, BufRead as _, Read as _, Write as _};
 use std::path::Path;
-use std::sync::OnceLock;
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::Context as _;
-use plumbline_core::formats::text_files::{self, Encoding};
+use plumbline_core::formats::text_files;
 use tempfile::NamedTempFile;
 
 use crate::failure::Usage;
@@ -37,16 +38,19 @@ pub(crate) fn read_secret_file(path: &Path) -> anyhow::Result<String> {
 
 /// The next line of stdin without its line ending; empty at the end.
 pub(crate) fn read_stdin_line() -> anyhow::Result<String> {
-    // Only the first line has the byte order mark.
-    static ENCODING: OnceLock<Encoding> = OnceLock::new();
-    let mut stdin = io::stdin().lock();
-    let start = stdin.fill_buf().context("cannot read stdin")?;
-    if start.is_empty() {
-        return Ok(String::new());
+    static PENDING: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
+    let mut pending = PENDING.lock().unwrap_or_else(PoisonError::into_inner);
+    if pending.is_empty() {
+        let (mut stdin, mut bytes) = (io::stdin().lock().take(SECRET_FILE_BYTES_MAX), Vec::new());
+        stdin.read_until(b'\n', &mut bytes).context("cannot read stdin")?;
+        // The mark of a redirected file applies to its other lines too.
+        if text_files::has_byte_order_mark(&bytes) {
+            stdin.read_to_end(&mut bytes).context("cannot read stdin")?;
+        }
+        let text = text_files::decode(&bytes).context("cannot read stdin")?;
+        pending.extend(text.lines().map(|line| line.trim_end_matches('\r').to_owned()));
     }
-    let encoding = *ENCODING.get_or_init(|| Encoding::of(start));
-    let line = encoding.read_line(stdin.take(SECRET_FILE_BYTES_MAX)).context("cannot read stdin")?;
-    Ok(line.unwrap_or_default())
+    Ok(pending.pop_front().unwrap_or_default())
 }
 
 /// A token in an environment variable, which `$(cat FILE)` may have filled. `None` if it is unset or empty.
@@ -55,17 +59,18 @@ pub(crate) fn token_from_environment(name: &str) -> Option<String> {
     Some(text_files::trim_token(&value).to_owned())
 }
 
-/// A private, temporary copy in plain UTF-8 of a file that has a byte order mark or is UTF-16.
+/// A private, temporary copy in plain UTF-8 of a file that has a byte order mark.
 ///
 /// `None` for any other file, so a large state is still streamed and a binary file is reported by its reader.
 pub(crate) fn utf8_copy(path: &Path) -> io::Result<Option<NamedTempFile>> {
     let mut start = Vec::new();
     File::open(path)?.take(3).read_to_end(&mut start)?;
-    if Encoding::of(&start) == Encoding::Utf8 {
+    if !text_files::has_byte_order_mark(&start) {
         return Ok(None);
     }
     let bytes = std::fs::read(path)?;
-    let Ok(text) = text_files::decode(&bytes) else { return Ok(None) };
+    let text = text_files::decode(&bytes)
+        .map_err(|error| io::Error::other(format!("{} is {error}", path.display())))?;
     let mut copy = NamedTempFile::new()?;
     copy.write_all(text.as_bytes())?;
     Ok(Some(copy))

@@ -10,6 +10,7 @@ use serde_json::json;
 
 use crate::api::routes;
 use crate::app::App;
+use crate::input::read_text;
 use crate::outcome::Outcome;
 use crate::output::Screen;
 
@@ -92,8 +93,7 @@ async fn fetch(
 }
 
 pub(crate) async fn import(app: &App, path: &Path) -> anyhow::Result<Outcome> {
-    let bytes = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let file = serde_json::from_slice::<File>(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes));
+    let file = serde_json::from_str::<File>(&read_text(path)?);
     let file = file.with_context(|| format!("{} is no file of `plumb prices download`", path.display()))?;
     ensure!(
         file.format == FORMAT && !file.tables.is_empty(),

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use chrono::Utc;
 use clap::{Args, Subcommand};
-use plumbline_core::formats::text_files::Encoding;
+use plumbline_core::formats::text_files;
 use plumbline_core::formats::variables::files;
 use serde_json::{Map, Value, json};
 
@@ -355,22 +355,20 @@ fn value(app: &App, args: &SetArgs, is_secret: bool) -> anyhow::Result<Option<St
     if bytes.ends_with(b"\n") {
         app.screen.tell("The value ends with a newline, which is stored as part of it.");
     }
-    if Encoding::of(&bytes) == Encoding::Utf8Bom {
-        app.screen.tell("The value starts with a byte order mark, which is stored as part of it.");
-    }
     let text = String::from_utf8(bytes).map_err(|_| {
         Usage::error("the value is not valid UTF-8; save text as UTF-8, and encode binary data as base64")
     })?;
+    if text_files::has_byte_order_mark(text.as_bytes()) {
+        app.screen.tell("The value starts with a byte order mark, which is stored as part of it.");
+    }
     Ok(Some(text))
 }
 
 fn file_value(app: &App, content: &[u8]) -> anyhow::Result<String> {
     let value = files::encode(content);
     files::decode(&value).map_err(Usage::error)?;
-    if Encoding::of(content) != Encoding::Utf8 && files::text(&value).is_some() {
-        app.screen.tell(
-            "The file is stored as it is, with a byte order mark or in UTF-16. Some programs reject that.",
-        );
+    if text_files::has_byte_order_mark(content) {
+        app.screen.tell("The file is stored as it is, with its byte order mark. Some programs reject that.");
     }
     Ok(value)
 }

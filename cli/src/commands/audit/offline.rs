@@ -5,14 +5,14 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 
 use anyhow::Context as _;
-use plumbline_core::formats::text_files::Encoding;
+use plumbline_core::formats::text_files;
 use plumbline_core::platform::audit::{ExportWalk, PublicKey, Verification};
 use serde::Serialize;
 
 use crate::api::views::AuditVerdict;
 use crate::failure::Usage;
 use crate::flags::GlobalArgs;
-use crate::input::read_text;
+use crate::input::{read_text, utf8_copy};
 use crate::outcome::Outcome;
 use crate::output::Screen;
 
@@ -33,15 +33,20 @@ struct FileVerdict {
 pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow::Result<Outcome> {
     let keys: Vec<PublicKey> = keys.iter().map(|key| read_key(key)).collect::<Result<_, _>>()?;
     let unreadable = || format!("cannot read {}", file.display());
-    let mut lines = BufReader::new(File::open(file).with_context(unreadable)?);
-    let encoding = Encoding::of(lines.fill_buf().with_context(unreadable)?);
+    let copy = utf8_copy(file).with_context(unreadable)?;
+    let plain = copy.as_ref().map_or(file, tempfile::NamedTempFile::path);
+    let mut lines = BufReader::new(File::open(plain).with_context(unreadable)?);
     let mut walk = ExportWalk::new(keys);
     for number in 1_u64.. {
         let named = || format!("{}, line {number}", file.display());
-        let line = encoding.read_line((&mut lines).take(LINE_BYTES_MAX)).with_context(named)?;
-        let Some(line) = line else { break };
+        let mut bytes = Vec::new();
+        if (&mut lines).take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes).with_context(named)? == 0 {
+            break;
+        }
+        let line = text_files::decode(&bytes)
+            .map_err(|_| anyhow::anyhow!("{}: not UTF-8 text; save it as UTF-8", named()))?;
         if !line.trim().is_empty() {
-            walk.line(&line).with_context(named)?;
+            walk.line(line.trim_end_matches(['\r', '\n'])).with_context(named)?;
         }
     }
     let unsigned_entries = walk.unsigned_entries();

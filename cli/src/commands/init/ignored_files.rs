@@ -100,7 +100,7 @@ impl Untracked {
         let is_binary = std::fs::File::open(self.root.join(path)).is_ok_and(|file| {
             let mut start = Vec::new();
             let _ = std::io::Read::read_to_end(&mut std::io::Read::take(file, 512), &mut start);
-            start.contains(&0) && text_files::decode(&start).is_err() || start.starts_with(b"PK\x03\x04")
+            text_files::decode_lossy(&start).contains('\0') || start.starts_with(b"PK\x03\x04")
         });
         if is_binary && !is_var_file(path) {
             return Ok(None);

@@ -1,6 +1,7 @@
 //! `.terraformignore`. It leaves out what Terraform does, and also the content of a directory that is named without a
 //! trailing slash. Unlike in `.gitignore`, only a leading slash anchors a pattern.
 
+use plumbline_core::formats::text_files;
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -23,11 +24,11 @@ impl IgnoreRules {
     /// Adds the rules of a directory below the root, if it has any.
     pub(super) fn read(&mut self, root: &Path, base: &Path) -> anyhow::Result<()> {
         let file = root.join(base).join(FILE_NAME);
-        let text = match std::fs::read_to_string(&file) {
+        let bytes = match std::fs::read(&file) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             read => read.with_context(|| format!("cannot read {}", file.display()))?,
         };
-        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let text = text_files::decode(&bytes).with_context(|| format!("cannot read {}", file.display()))?;
         let mut rules = Vec::new();
         for (index, line) in text.split(['\n', '\r']).map(str::trim).enumerate() {
             if !line.is_empty() && !line.starts_with('#') {

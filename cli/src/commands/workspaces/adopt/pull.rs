@@ -14,6 +14,7 @@ use plumbline_core::formats::configurations::{
     Backend, Module, backend_only, is_configuration_file, resolve,
 };
 use plumbline_core::formats::states;
+use plumbline_core::formats::text_files::decode_lossy;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -138,7 +139,7 @@ impl Read<'_> {
             if is_variables || is_configuration_file(&name) {
                 let real = resolve(&root.join(&directory).join(&name), root).context(name.clone())?;
                 let Some(real) = real.filter(|real| real.is_file()) else { continue };
-                let text = String::from_utf8_lossy(&std::fs::read(real)?).into_owned();
+                let text = decode_lossy(&std::fs::read(real)?).into_owned();
                 // A file that cannot be reduced is left for the tool to accept or reject.
                 let reduced = if is_variables { None } else { backend_only(&name, &text, self.is_tofu()) };
                 std::fs::write(copy.join(&name), reduced.unwrap_or(text))?;
