@@ -2,6 +2,8 @@
 //!
 //! A plan changes nothing, so it continues while its reports wait. Once one is rejected, so is every later call. An apply
 //! waits for each report but its log, and a rejection fails only that wait: its state must still be written.
+//!
+//! State, `apply/begin` and touched resources are never queued. A killed plan can lose the last seconds of its log.
 
 mod batch;
 

@@ -2,6 +2,9 @@
 //!
 //! The result is only displayed. A failed early plan does not fail the run, and the tool's output stays out of the log, where
 //! "No changes" or a diagnostic would pass for the full plan's.
+//!
+//! It runs before the full plan and not beside it, because two sets of providers would double the memory. Data sources are
+//! read twice, so a stack with one that runs a program gets no early plan.
 
 use std::fmt::Display;
 use std::path::PathBuf;

@@ -1,7 +1,10 @@
 //! What the root module needs on disk while the tool loads it: the backend override, and the Terraform workspace name.
 //!
-//! Both are removed before any expression is evaluated, so plans, applies and hooks see the commit's files
-//! (`docs/adr/0021-terraform-workspace-is-substituted.md`).
+//! Both are removed before any expression is evaluated, so plans, applies and hooks see the commit's files.
+//!
+//! That happens at the plan's first state request, when the tool has parsed the root module. The tools do not document this
+//! order, so the run fails unless the plan file has the name. An encrypted plan cannot be checked, so its root module stays
+//! changed.
 
 use std::fs::File;
 use std::io::{self, Write as _};

@@ -1,4 +1,7 @@
 //! Reads the values of the workspace's Atlantis workflow from the run's own commit.
+//!
+//! A stored copy would miss a direct push, so the workspace stores only its project and that project's workflow. The stored
+//! workflow is used once the project has left `atlantis.yaml`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

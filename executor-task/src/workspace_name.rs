@@ -1,7 +1,10 @@
 //! Gives `terraform.workspace` its value where Plumbline stores the state: the HTTP backend has only `default`.
 //!
 //! The root module is changed only while the tool loads it ([`crate::overlay`]). Called modules are loaded later, so their
-//! files stay changed (`docs/adr/0021-terraform-workspace-is-substituted.md`).
+//! files stay changed.
+//!
+//! A local backend would allow any name, but would bypass locks and intermediate writes. An S3 or Consul API would add a
+//! protocol whose environment variables also configure providers.
 
 use std::collections::BTreeSet;
 use std::fs::File;

@@ -119,7 +119,7 @@ lint_deployments() {
 lint() { together lint_rust lint_deployments; }
 prepare_tests() { is_late 18 || check "test tools" install_test_tools; }
 
-# `is_late MINUTES` succeeds if a run without variables has taken that long, so that it must leave something out (ADR 35).
+# `is_late MINUTES` succeeds if a run without variables has taken that long, so that it must leave something out.
 is_late() { [[ -z ${PARTS:-}${E2E:-}${EXTENDED:-} ]] && ((SECONDS - began > $1 * 60)); }
 
 has_part() { [[ " $parts " == *" $1 "* ]]; }
@@ -127,7 +127,7 @@ has_part() { [[ " $parts " == *" $1 "* ]]; }
 counts='not run' e2e_counts='not run' extended_counts='not run'
 export SEEDS=all
 if has_part lint; then
-  # Clippy compiles the workspace's crates, so they are not analyzed a second time for the lints (ADR 53).
+  # Clippy compiles the workspace's crates, so they are not analyzed a second time for the lints.
   export RUSTC_WORKSPACE_WRAPPER=clippy-driver
   # Most of these steps use one core or wait for downloads. Tools are installed by the emulator, so the build comes first.
   together build lint_console || failed=1

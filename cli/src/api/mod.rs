@@ -3,6 +3,9 @@
 //! [`routes`] declares every call; [`Client`] makes no other, but for those of the state's own protocol, which no API
 //! document describes: [`StateUpstream`]. Answers stay the server's bytes ([`Document`]), so that
 //! `--json` prints exactly them; the views in [`views`] read from them what people see.
+//!
+//! A request body has only the fields that the user gave, because in an update `null` clears a value that an absent field
+//! keeps. The compiler cannot check such JSON, so the CLI's tests validate each body against `docs/openapi.json`.
 
 mod call;
 mod client;

@@ -2,6 +2,9 @@
 //!
 //! Both plans refresh, and read the same commit and state. No plan leaves the executor. A failure of the current plan fails
 //! the run.
+//!
+//! If the plans differ, a third plan with the current version finds what differs between any two plans. Without a refresh,
+//! new attributes would show as updates, and replacements would be missed.
 
 mod comparison;
 mod plans;

@@ -7,6 +7,11 @@
 //! - A record that was made from mock outputs says so, and exists only in a plan-only run.
 //! - A run has the result of `terragrunt plan` and `terragrunt apply`, or stops and names the difference. `docs/guides/terragrunt.md`
 //!   lists the exceptions, and `tests/it/differential` checks the rest.
+//!
+//! `terragrunt apply` would evaluate the configuration again, and would apply a plan that was made from mocks without a
+//! warning. Running it against the shim would execute apply hooks before the approval. So the apply's hooks, role and
+//! exclusion come from `render`, with the files adapted to that command. Terragrunt's retries and error hooks do not apply,
+//! and repository code gets the plan's credentials before the scan.
 
 mod arguments;
 mod calls;

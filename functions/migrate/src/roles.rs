@@ -1,4 +1,7 @@
 //! The functions' Postgres roles. Roles belong to a whole server, so each installation on it needs its own prefix.
+//!
+//! The prefix is a setting and not derived from the database's name, because a restore under another name would then change
+//! the roles.
 
 use anyhow::{Context as _, ensure};
 use plumbline_core::platform::db::{Db, DbError, Query as _, Tx};

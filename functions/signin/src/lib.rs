@@ -4,6 +4,9 @@
 //! anybody (`core/src/identity/oidc_logins` does), holds no secret that tokens are signed with, reads no password and opens no
 //! session: what it hands out is a one-time code, in the fragment of an address of ours or to a port of this very
 //! machine, and in no place where a server would log it.
+//!
+//! A compromised `signin` can grant superadmin status, because it writes users and roles, but cannot read a business unit's
+//! secrets.
 
 mod answers;
 mod check;

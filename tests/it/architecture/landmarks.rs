@@ -87,16 +87,15 @@ fn the_documents_that_everybody_looks_for_exist_and_are_about_something() {
             "{document} has a title and says something"
         );
     }
-    let mut numbers = Vec::new();
+    let mut numbers = BTreeSet::new();
     for entry in std::fs::read_dir(root().join("docs/adr")).expect("a folder") {
         let path = entry.expect("an entry").path();
         let name = path.file_name().expect("a name").to_string_lossy().into_owned();
-        numbers.push(name[..4].parse::<usize>().unwrap_or_else(|_| panic!("{name} has no number")));
+        let number = name[..4].parse::<usize>().unwrap_or_else(|_| panic!("{name} has no number"));
+        assert!(numbers.insert(number), "{name} has the number of another decision");
         let text = std::fs::read_to_string(&path).expect("a decision");
         assert!(text.starts_with("# ") && text.lines().count() < 80, "{name} is more than a page");
     }
-    numbers.sort_unstable();
-    assert_eq!(numbers, (1..=numbers.len()).collect::<Vec<_>>(), "decisions are numbered without a gap");
 }
 
 #[test]

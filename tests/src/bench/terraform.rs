@@ -23,7 +23,8 @@ use crate::harness::{Report, median};
 use crate::server::Server;
 
 /// Resources, rounds, and how many times as long it may take. A short apply is a matter of a few milliseconds, which one slow sync
-/// of the disk outweighs; why one resource may cost more: `docs/adr/0017-a-short-apply-has-a-budget-of-its-own.md`.
+/// of the disk outweighs. The lock, the write and the unlock must each reach the disk, so the baseline keeps a journal too.
+/// One resource may cost more, because a tenth of its apply is too little for five calls.
 const APPLIES: [(usize, usize, f64); 3] = [(1, 61, 1.25), (50, 101, 1.1), (500, 21, 1.1)];
 
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {

@@ -7,6 +7,9 @@
 //! Invariants: a policy that could not be evaluated is in `errors`, and one that did not get its input is reported
 //! as such: neither is silently without findings. No policy sees or changes another; the caller waits no longer than
 //! [`Limits::seconds`].
+//!
+//! The process is shared because each call costs about 2 seconds on a plan of 14 MB. An interpreter in Rust was faster than
+//! conftest, but silently missed violations.
 
 mod annotations;
 mod applicability;

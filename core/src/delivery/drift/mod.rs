@@ -4,6 +4,9 @@
 //! replaces it; a check that fails or overlaps a change keeps it and marks it stale. A report changes only under its
 //! workspace's row lock, together with the workspace's `drift_status`. Only `verdicts` decides whether a report is
 //! still current.
+//!
+//! A full apply of the tracked branch clears the report, because its plan refreshed every resource. Any other apply only
+//! marks it stale.
 
 pub mod additions;
 mod model;

@@ -7,6 +7,9 @@
 //! user linked to its author; a pull request has one summary comment per business unit; a commit's status is the worst of the
 //! open pull requests with that head; no run waits for the forge to accept a report. Its list of runs only grows, and both
 //! commands and reports read it through `Snapshot`.
+//!
+//! A change and its revert have separate plan codes, so that one approval never covers both. Outdated plans are repeated
+//! for only 14 days, or an abandoned pull request would run with credentials forever.
 
 mod additions;
 mod auto_merge;

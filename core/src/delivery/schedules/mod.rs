@@ -4,6 +4,9 @@
 //! once for each time that was missed. While its last run is under way it starts none, and says so. Nothing that is wrong
 //! with one schedule keeps another from its time. A schedule that only a grant allowed pauses when its user loses the right.
 //! A grant cannot change any other schedule, and its drift schedule does not replace the business unit's drift interval.
+//!
+//! A schedule that approves its own runs accepts commands, cautions and unknown providers only to destroy a workspace, or
+//! to rebuild one that a schedule destroyed. A rebuild cannot avoid them, and has nothing running to harm.
 
 #[cfg(feature = "store")]
 mod error;

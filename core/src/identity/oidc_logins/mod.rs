@@ -5,6 +5,9 @@
 //! good once, and so is the code that follows from it; the code is kept as a digest, lives a minute, and one that was
 //! bound to a CLI or a browser is worth nothing without its secret. What groups give is decided anew at every
 //! sign-in, and what a person gave is left alone.
+//!
+//! In `oidc` mode, superadmins keep their passwords, or a lost provider would lock everyone out. Other users do not, or
+//! they could bypass the provider's second factor.
 
 mod claims;
 mod error;

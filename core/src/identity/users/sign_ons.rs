@@ -2,6 +2,10 @@
 //!
 //! A suspended user is disabled, so every check of a session, key, grant or approval refuses them. Nothing is revoked, and
 //! their next single sign-on enables them again.
+//!
+//! Plumbline hears from the provider only at a sign-on, and API keys need no session, so access outlives a removal at the
+//! provider by up to `auth.suspend_after_days`. Asking the provider in the background would need refresh tokens, which many
+//! do not issue.
 
 use chrono::{DateTime, Utc};
 use serde::Serialize;

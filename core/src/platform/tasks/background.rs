@@ -1,5 +1,8 @@
 //! Background scans: drift checks and inventory listings. They run last and use at most a quarter of a business unit's
 //! slots, because a dispatch task creates them only while there is room. The end of a scan requests the next dispatch.
+//!
+//! Queuing all due scans instead would need a second cap in the claim statement, and would show a pending run for every
+//! workspace.
 
 use uuid::Uuid;
 

@@ -1,5 +1,8 @@
 //! The urgency of executor tasks. A task keeps its priority through retries and requeues, and never gains any by age.
 //! Instead, `sql/claim_urgency.sql` reserves a share of the starts for bulk and background work.
+//!
+//! Strict priorities would starve that work, and aging would lift a whole backlog at once, which restores arrival order. A
+//! running executor is never preempted.
 
 /// A push or pull request that starts more runs than this is bulk work.
 pub(crate) const FAN_OUT_RUNS_MAX: usize = 5;

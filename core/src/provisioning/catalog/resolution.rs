@@ -2,6 +2,9 @@
 //!
 //! Orders, updates, installations and the plan of a catalog all use it. A user's input wins over the catalog's values, and
 //! those over a default. An instance keeps the default that it got, so that editing one changes no existing database.
+//!
+//! Defaults are stored apart from the user's inputs. Otherwise they would override a later size, and removing an input that
+//! nobody set would hold every instance.
 
 use jsonschema::Validator;
 use serde_json::{Map, Value};

@@ -6,6 +6,9 @@
 //! Invariants: a failed or partial scan leaves the published listing unchanged and marks it stale. Absence from a listing
 //! proves nothing; only a plan makes a resource `drifted` or `ghost`. An asset that might belong to a state that cannot
 //! be read is `undetermined`, never `unmanaged`.
+//!
+//! Keys are computed during the classification, so a changed state, ignore rule or matching rule needs no new scan. A
+//! refusal by the cloud is a scan result and not a dead letter, because a denied region would add one at every scan.
 
 mod model;
 #[cfg(feature = "store")]

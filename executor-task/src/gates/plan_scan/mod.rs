@@ -1,6 +1,8 @@
 //! Scans the redacted plan where the source scan may not have resolved a value or read a file, and merges the findings.
 //!
 //! A finding of both scans keeps the source scan's address, which existing waivers and baselines name.
+//!
+//! The source scan remains, because it can stop a run before any provider starts.
 
 mod blocks;
 mod input;

@@ -3,6 +3,9 @@
 //!
 //! Handlers translate between JSON:API and the use cases that `/api/v1` calls. They return [`Problem`]s, which are
 //! converted here. Each file lists its own routes, and a [`Route`] cannot be declared without its access rule.
+//!
+//! The clients cannot be changed, so responses follow their behavior. For example, a rejected run is `errored`, because
+//! Terraform exits with 0 for `discarded`.
 
 pub mod documents;
 mod guard;

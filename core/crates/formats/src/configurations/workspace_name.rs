@@ -1,5 +1,5 @@
-//! Gives `terraform.workspace` a value. The HTTP backend has only the workspace `default`, so references are rewritten
-//! (`docs/adr/0021-terraform-workspace-is-substituted.md`).
+//! Gives `terraform.workspace` a value. The HTTP backend has only the workspace `default`, so references are rewritten.
+//! The replacement keeps the reference in an unused branch, because a condition must refer to something.
 
 use std::ops::Range;
 

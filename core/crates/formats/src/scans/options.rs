@@ -1,4 +1,7 @@
 //! Which checks are advisory, and how strictly one attempt treats its scan.
+//!
+//! Checkov has no severities offline, so `advisory.txt` names the advisory checks. Any other check is serious, so a new
+//! check blocks until it is classified.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

@@ -2,6 +2,9 @@
 //!
 //! Invariants: a slot holds at most one executor. Its ticket cannot be redeemed before it is bound. Binding and retiring
 //! both take the ticket from the slot, so only one of them succeeds, once. A bound executor is an ordinary executor.
+//!
+//! They hide the slow start of Fargate. Agents could too, but would serve one business unit, and their shared token would
+//! let one run take another's ticket.
 
 mod service;
 mod store;

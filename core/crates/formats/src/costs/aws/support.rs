@@ -1,4 +1,6 @@
 //! When AWS starts to charge for extended support, by its release calendars.
+//!
+//! Extended support can cost more than the database itself. The calendars need an update about once a year.
 
 use chrono::{Datelike as _, NaiveDate};
 

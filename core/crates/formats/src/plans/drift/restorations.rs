@@ -2,6 +2,9 @@
 //!
 //! An attribute is restored if the plan gives it the value that the state had before the refresh. A changed variable, data
 //! source, module or provider gives it another value, and so is never mistaken for a repair.
+//!
+//! The executor compares the values and reports only paths, because redaction hides differences from the server. An unknown
+//! value never counts as restored: even `tags_all` can hide changed default tags.
 
 use std::collections::BTreeSet;
 

@@ -2,6 +2,9 @@
 //!
 //! Each is stored, pinned and delivered as a secret variable whose key is [`PREFIX`] and the path. So it is encrypted,
 //! approved and withheld by the same code. A path is relative to the working directory, so that it follows a move.
+//!
+//! Translating a var file into variables instead would have to guess which values are secret, and would override later
+//! commits.
 
 #[cfg(test)]
 mod tests;
