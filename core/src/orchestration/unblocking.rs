@@ -31,6 +31,9 @@ pub enum UnblockError {
     /// The workspace cannot be unblocked for another reason.
     #[error(transparent)]
     Workspace(#[from] WorkspaceError),
+    /// The next waiting run cannot start.
+    #[error(transparent)]
+    Run(#[from] runs::RunError),
     /// The database failed.
     #[error(transparent)]
     Db(#[from] DbError),
@@ -68,7 +71,7 @@ pub async fn unblock(
         });
     }
     store::set_newer_state(&tx, id, None).await?;
-    runs::service::start_waiting(&tx, deps, id).await.map_err(WorkspaceError::from)?;
+    runs::service::start_waiting(&tx, deps, id).await?;
     tx.commit().await?;
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;

@@ -6,12 +6,13 @@ use crate::formats::notices::Notice;
 use crate::platform::access::Ctx;
 use crate::platform::db::Tx;
 use crate::state_backend::tfstates;
+use crate::targets::workspaces::WorkspaceError;
 use crate::targets::workspaces::options::Options;
-use crate::targets::workspaces::writes::{self, Edit, WriteError, Written};
+use crate::targets::workspaces::writes::{self, Edit, Written};
 
 /// Stores and audits the whole edit, or nothing.
 #[plumbline_macros::boxed]
-pub async fn edit(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Written, WriteError> {
+pub async fn edit(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Written, WorkspaceError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let written = edit_in(&tx, deps, ctx, id, edit).await?;
@@ -22,14 +23,24 @@ pub async fn edit(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result
 
 /// The warnings or the error that an [`edit`] would have. Nothing is stored.
 #[plumbline_macros::boxed]
-pub async fn dry_run(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Vec<Notice>, WriteError> {
+pub async fn dry_run(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    edit: Edit,
+) -> Result<Vec<Notice>, WorkspaceError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     Ok(edit_in(&tx, deps, ctx, id, edit).await?.warnings)
 }
 
 /// An [`edit`] of only these settings, whatever the workspace's version.
-pub async fn set(deps: &Deps, ctx: &Ctx, id: WorkspaceId, options: Options) -> Result<Written, WriteError> {
+pub async fn set(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    options: Options,
+) -> Result<Written, WorkspaceError> {
     edit(deps, ctx, id, Edit { options, ..Edit::default() }).await
 }
 
@@ -39,7 +50,7 @@ async fn edit_in(
     ctx: &Ctx,
     id: WorkspaceId,
     edit: Edit,
-) -> Result<Written, WriteError> {
+) -> Result<Written, WorkspaceError> {
     let written = writes::update(tx, deps, ctx, id, edit).await?;
     if let Some(mode) = written.new_state_mode {
         tfstates::service::follow_mode(tx, id, mode).await?;

@@ -262,6 +262,7 @@ impl From<plumbline_core::delivery::runs::RunError> for Problem {
             RunError::Access(error) => error.into(),
             RunError::Blob(error) => error.into(),
             RunError::State(error) => error.into(),
+            RunError::Workspace(error) => error.into(),
             RunError::Variables(error) => error.into(),
             RunError::Db(error) => error.into(),
             RunError::Seal(error) => Self::internal(&error),

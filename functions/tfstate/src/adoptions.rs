@@ -40,7 +40,7 @@ pub(crate) async fn answer(
     require_post(&request)?;
     let JsonBody(adoption) = JsonBody::<Adoption>::from_request(request, deps).await?;
     let answer = match upload {
-        None => service::begin_adoption(deps, ctx, workspace, &adoption).await?,
+        None => service::begin_adoption(deps, ctx, workspace, &adoption, false).await?,
         Some(upload) => service::finish_adoption(deps, ctx, (workspace, upload), &adoption, false).await?,
     };
     // The presigned URL is a credential.

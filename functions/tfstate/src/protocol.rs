@@ -17,7 +17,7 @@ use plumbline_core::platform::grants::Operation;
 use plumbline_core::state_backend::tfstates::service::{
     InlineWrite, StateActor, StateBody, locks, reads, writes,
 };
-use plumbline_core::state_backend::tfstates::{LockInfo, StateAccessError, StateError};
+use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use url::form_urlencoded;
 
 /// States below this are not worth compressing.
@@ -170,9 +170,9 @@ fn gzip(bytes: &[u8]) -> std::io::Result<Vec<u8>> {
 
 /// A held lock is answered with its holder's LockInfo as the whole body: clients print it, and read the id from its top
 /// level.
-pub(crate) fn refusal(error: StateAccessError) -> Result<Response, Problem> {
+pub(crate) fn refusal(error: StateError) -> Result<Response, Problem> {
     match error {
-        StateAccessError::Other(StateError::Locked { holder }) => {
+        StateError::Locked { holder } => {
             Ok((StatusCode::LOCKED, [(header::CONTENT_TYPE, "application/json")], holder).into_response())
         }
         other => Err(other.into()),
@@ -180,7 +180,7 @@ pub(crate) fn refusal(error: StateAccessError) -> Result<Response, Problem> {
 }
 
 /// 200, because clients take 201 and 204 for errors on some calls; or the refusal.
-fn done(outcome: Result<(), StateAccessError>) -> Result<Response, Problem> {
+fn done(outcome: Result<(), StateError>) -> Result<Response, Problem> {
     match outcome {
         Ok(()) => Ok(StatusCode::OK.into_response()),
         Err(error) => refusal(error),

@@ -16,16 +16,13 @@ const DOMAINS: [&str; 8] = [
     "orchestration",
 ];
 
-/// The released variant `WorkspaceError::Run` holds a `RunError`.
-const EXCEPTION: &str = "core/src/targets/workspaces/error.rs: delivery::runs::RunError";
-
 #[test]
 fn a_domain_imports_only_lower_domains() {
     let forbidden = imports().into_iter().filter(|(file, path)| {
         let own = file.strip_prefix("core/src/").and_then(rank);
         own.zip(rank(path)).is_some_and(|(own, imported)| !may_import(own, imported))
     });
-    assert_eq!(describe(forbidden), [EXCEPTION]);
+    assert_eq!(describe(forbidden), [""; 0]);
 }
 
 #[test]

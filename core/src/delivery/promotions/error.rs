@@ -5,7 +5,6 @@ use crate::delivery::runs::RunError;
 use crate::platform::access::AccessError;
 use crate::platform::db::DbError;
 use crate::targets::variables::VariableError;
-use crate::targets::workspaces::writes::WriteError;
 use crate::targets::workspaces::{InvalidField, WorkspaceError};
 
 /// Why nothing was promoted.
@@ -55,22 +54,4 @@ pub enum PromotionError {
     /// The database.
     #[error(transparent)]
     Db(#[from] DbError),
-}
-
-/// A [`PromotionError`], which cannot get a variant, or the refusal to write the copy.
-#[derive(Debug, thiserror::Error)]
-pub enum PromotionFailure {
-    #[error(transparent)]
-    Copy(WriteError),
-    #[error(transparent)]
-    Promotion(PromotionError),
-}
-
-impl<T> From<T> for PromotionFailure
-where
-    PromotionError: From<T>,
-{
-    fn from(error: T) -> Self {
-        Self::Promotion(error.into())
-    }
 }

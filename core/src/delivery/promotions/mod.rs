@@ -21,6 +21,4 @@ mod tests;
 pub use crate::formats::workspaces::Chain;
 #[cfg(feature = "store")]
 pub use error::PromotionError;
-#[cfg(feature = "store")]
-pub use error::PromotionFailure;
 pub use model::{NewPromotion, Promotion};

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::rules::{self, Ambiguous, Candidates};
-use super::{Chain, NewPromotion, Promotion, PromotionError, PromotionFailure, counterparts, store};
+use super::{Chain, NewPromotion, Promotion, PromotionError, counterparts, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunOptions};
 use crate::formats::ids::WorkspaceId;
@@ -49,7 +49,7 @@ pub async fn create(
     ctx: &Ctx,
     id: WorkspaceId,
     request: Request,
-) -> Result<Promoted, PromotionFailure> {
+) -> Result<Promoted, PromotionError> {
     let new = &request.new;
     ctx.require(Permission::AdministerWorkspaces)?;
     ctx.require(Permission::ApplyRuns)?;
@@ -168,7 +168,7 @@ async fn create_target(
     source: &Workspace,
     environment: &str,
     Request { new, consent, .. }: &Request,
-) -> Result<Written, PromotionFailure> {
+) -> Result<Written, PromotionError> {
     let copy = rules::copy_of(source, environment, new);
     let variants = workspaces::imports::variants(tx, &[source.id]).await?;
     counterparts::check_copy(source, &copy)?;
@@ -177,7 +177,7 @@ async fn create_target(
     counterparts::check_workflow(source, stored.and_then(|stored| stored.atlantis_project), environment)?;
     rules::require_inputs(source, new)?;
     rules::check_cluster(source, copy.cluster_id)?;
-    writes::copy(tx, deps, ctx, source, copy, *consent).await.map_err(PromotionFailure::Copy)
+    Ok(writes::copy(tx, deps, ctx, source, copy, *consent).await?)
 }
 
 /// Asks for a run that waits for an approval.

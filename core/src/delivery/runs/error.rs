@@ -12,7 +12,7 @@ use crate::state_backend::tfstates::StateError;
 use crate::targets::cloud_accounts::CredentialsError;
 use crate::targets::git_credentials::GitCredentialError;
 use crate::targets::variables::VariableError;
-use crate::targets::workspaces::Locked;
+use crate::targets::workspaces::{Locked, WorkspaceError};
 
 /// Why something with a run did not work.
 #[derive(Debug, thiserror::Error)]
@@ -119,6 +119,9 @@ pub enum RunError {
     /// The workspace's state.
     #[error(transparent)]
     State(#[from] StateError),
+    /// The workspace of a lock or a state check.
+    #[error(transparent)]
+    Workspace(#[from] WorkspaceError),
     /// Its cloud credentials cannot be used.
     #[error(transparent)]
     Credentials(#[from] CredentialsError),

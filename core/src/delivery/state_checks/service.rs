@@ -30,16 +30,14 @@ pub async fn start(
     deps: &Deps,
     ctx: &Ctx,
     new: NewStateCheck,
-) -> Result<StateCheckStatus, WorkspaceError> {
+) -> Result<StateCheckStatus, RunError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     if let Some((name, _)) = new.backend_config.iter().find(|(name, value)| !is_public_setting(name, value)) {
-        return Err(InvalidField::new(
-            "backend_config",
-            format!("{name} may be a credential; set it as a secret environment variable"),
-        )
-        .into());
+        let reason = format!("{name} may be a credential; set it as a secret environment variable");
+        return Err(WorkspaceError::from(InvalidField::new("backend_config", reason)).into());
     }
-    let invalid = |reason: &str| InvalidField::new("discovery_task_id", reason.to_owned());
+    let invalid =
+        |reason: &str| WorkspaceError::from(InvalidField::new("discovery_task_id", reason.to_owned()));
     let found = store::find_discovery(tx, ctx.unit()?, new.discovery_task_id).await?;
     let discovery = found.ok_or_else(|| invalid("is not a finished discovery with a backend to check"))?;
     if discovery.state_probes.len() > GROUPS_MAX {

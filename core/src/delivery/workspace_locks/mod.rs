@@ -10,7 +10,7 @@ use chrono::{DateTime, Utc};
 use serde_json::json;
 
 use crate::Deps;
-use crate::delivery::runs;
+use crate::delivery::runs::{self, RunError};
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
@@ -25,23 +25,20 @@ const REASON_CHARS_MAX: usize = 1000;
 
 /// Locks a workspace for its caller. The holder's own request once more changes the reason, if it has another.
 #[plumbline_macros::boxed]
-pub async fn lock(
-    tx: &Tx<'_>,
-    ctx: &Ctx,
-    id: WorkspaceId,
-    reason: &str,
-) -> Result<Workspace, WorkspaceError> {
-    grants::service::require::<WorkspaceError>(tx, ctx, id, Operation::Apply).await?;
+pub async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: WorkspaceId, reason: &str) -> Result<Workspace, RunError> {
+    grants::service::require::<RunError>(tx, ctx, id, Operation::Apply).await?;
     let by = ctx.person()?;
     let reason = reason.trim();
     let length = reason.chars().count();
     if length == 0 || length > REASON_CHARS_MAX {
-        return Err(InvalidField::new("reason", "must have 1 to 1,000 characters").into());
+        return Err(
+            WorkspaceError::from(InvalidField::new("reason", "must have 1 to 1,000 characters")).into()
+        );
     }
     let before = service::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
+    business_units::service::require_in_use::<RunError>(tx, ctx, before.business_unit_id).await?;
     match &before.locked {
-        Some(locked) if locked.by != by => return Err(WorkspaceError::Locked(locked.clone())),
+        Some(locked) if locked.by != by => return Err(WorkspaceError::Locked(locked.clone()).into()),
         Some(locked) if locked.reason == reason => return Ok(before),
         Some(_) | None => {}
     }
@@ -60,20 +57,15 @@ pub async fn lock(
 /// Ends a lock and lets runs go on. For its holder; an admin may do it for somebody else, which the audit log calls
 /// forced.
 #[plumbline_macros::boxed]
-pub async fn unlock(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    id: WorkspaceId,
-) -> Result<Workspace, WorkspaceError> {
-    grants::service::require::<WorkspaceError>(tx, ctx, id, Operation::Apply).await?;
+pub async fn unlock(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Workspace, RunError> {
+    grants::service::require::<RunError>(tx, ctx, id, Operation::Apply).await?;
     let by = ctx.person()?;
     let before = service::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
+    business_units::service::require_in_use::<RunError>(tx, ctx, before.business_unit_id).await?;
     let locked = before.locked.ok_or(WorkspaceError::NotLocked)?;
     let forced = locked.by != by;
     if forced && ctx.require(Permission::AdministerState).is_err() {
-        return Err(WorkspaceError::Locked(locked));
+        return Err(WorkspaceError::Locked(locked).into());
     }
     store::set_unlocked(tx, id).await?;
     runs::locks::resume(tx, deps, id, before.active_run_id).await?;

@@ -9,14 +9,12 @@ use super::{CurrentSelfTest, NewSelfTest, SelfTest, SelfTestError, store};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{AccessError, Ctx, Permission};
-use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::profiles;
 use crate::platform::tasks::urgency::Work;
 use crate::platform::tasks::{self, NewTask, TaskKind};
-
-const START: ActionName = ActionName("installation.self_test");
 
 /// Queues a self-test in the caller's business unit, or else in the oldest one. It replaces a finished test.
 #[plumbline_macros::boxed]
@@ -51,8 +49,9 @@ pub async fn start(deps: &Deps, ctx: &Ctx, new: &NewSelfTest) -> Result<SelfTest
     task.requested_by = ctx.actor.user_id();
     tasks::service::enqueue(&tx, deps.ids, &task).await?;
     let details = json!({ "profile": profile });
-    let entry = Entry::new(Some(unit), ctx.actor.clone(), START, "self_test", id, details);
-    audit::service::record_named(&tx, &entry).await?;
+    let entry =
+        Entry::new(Some(unit), ctx.actor.clone(), Action::InstallationSelfTest, "self_test", id, details);
+    audit::service::record(&tx, &entry).await?;
     tx.commit().await?;
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;

@@ -6,34 +6,6 @@ use super::wishes::Cause;
 use super::{InstanceAction, InstanceError, InstanceStatus, definitions};
 use crate::formats::protocol::Operation;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::db::DbError;
-use crate::targets::workspaces::InvalidField;
-
-/// Extends the released [`InstanceError`].
-#[derive(Debug, thiserror::Error)]
-pub enum ActionError {
-    /// The instance's condition does not allow the action.
-    #[error("{0}")]
-    Refused(&'static str),
-    /// Anything else.
-    #[error(transparent)]
-    Instance(#[from] InstanceError),
-}
-
-impl From<DbError> for ActionError {
-    fn from(error: DbError) -> Self {
-        Self::Instance(error.into())
-    }
-}
-
-impl ActionError {
-    pub(super) fn into_released(self) -> InstanceError {
-        match self {
-            Self::Refused(why) => InvalidField::new("id", why).into(),
-            Self::Instance(error) => error,
-        }
-    }
-}
 
 pub(super) fn offered(ctx: &Ctx, found: &StoredInstance, activity: &Activity) -> Vec<InstanceAction> {
     use InstanceAction::*;
@@ -78,13 +50,13 @@ pub(super) fn check(
     action: InstanceAction,
     found: &StoredInstance,
     activity: &Activity,
-) -> Result<(), ActionError> {
+) -> Result<(), InstanceError> {
     use InstanceAction::*;
     let status = found.instance.status;
-    Err(ActionError::Refused(match action {
-        Edit | Hold => return Ok(check_edit(found)?),
-        Update => return Ok(check_update(found, activity)?),
-        Retry => return Ok(check_retry(found, activity)?),
+    Err(InstanceError::Refused(match action {
+        Edit | Hold => return check_edit(found),
+        Update => return check_update(found, activity),
+        Retry => return check_retry(found, activity),
         Refresh if status != InstanceStatus::Ready => "only a ready instance can be refreshed",
         Delete if found.is_protected => {
             "the instance is protected from deletion; run `plumb instance update NAME --unprotect` first"

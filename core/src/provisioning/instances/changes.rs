@@ -15,7 +15,7 @@ use super::service::{lock, lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    ActionError, ChangeRequest, Instance, InstanceAction, InstanceError, InstanceStatus, NamedInstance,
+    ChangeRequest, Instance, InstanceAction, InstanceError, InstanceStatus, NamedInstance,
     NewInstancePreview, actions, activity_store, changes_store, definitions, deliveries, outputs, rules,
 };
 use crate::Deps;
@@ -113,7 +113,7 @@ pub async fn preview(
 
 /// Cancels the run that awaits approval. Its task then ends as after a rejection.
 #[plumbline_macros::boxed]
-pub async fn withdraw(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
+pub async fn withdraw(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
     deps.db
         .transaction(async |tx| {
             // With the workspace locked, nobody can approve the run.
@@ -122,7 +122,7 @@ pub async fn withdraw(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedIns
             store::add_event(tx, deps.ids, found.place(), ("withdrawn", "Request withdrawn"), None).await?;
             withdraw_run(tx, deps, id, "the request was withdrawn").await?;
             record(tx, &ctx.actor, &found.instance, Action::InstanceWithdraw, json!({})).await?;
-            Ok(reload(tx, ctx, id).await?)
+            reload(tx, ctx, id).await
         })
         .await
 }

@@ -6,8 +6,8 @@ use super::service::{lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    ActionError, ForceMode, InstanceAction, InstanceError, InstanceStatus, NamedInstance, actions,
-    changes_store, definitions, deletions_store, deliveries, outputs, rules, volumes,
+    ForceMode, InstanceAction, InstanceError, InstanceStatus, NamedInstance, actions, changes_store,
+    definitions, deletions_store, deliveries, outputs, rules, volumes,
 };
 use crate::Deps;
 use crate::delivery::runs::ordered;
@@ -21,7 +21,7 @@ use crate::targets::workspaces::hidden;
 
 /// Starts to delete an instance, or retries a failed deletion now.
 #[plumbline_macros::boxed]
-pub async fn start_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
+pub async fn start_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
     deps.db
         .transaction(async |tx| {
             let found = lock_for(tx, ctx, id, InstanceAction::Delete).await?;
@@ -34,14 +34,14 @@ pub async fn start_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Na
                 record(tx, &ctx.actor, &found.instance, Action::InstanceDelete, json!({ "was": was }))
                     .await?;
             }
-            Ok(reload(tx, ctx, id).await?)
+            reload(tx, ctx, id).await
         })
         .await
 }
 
 /// Keeps an instance whose deletion has destroyed nothing, or applies a module again after its destroy has failed.
 #[plumbline_macros::boxed]
-pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
+pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
     deps.db
         .transaction(async |tx| {
             // With the workspace locked, no destroy can begin.
@@ -73,7 +73,7 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
                 json!({ "error": found.instance.error }),
             )
             .await?;
-            Ok(reload(tx, ctx, id).await?)
+            reload(tx, ctx, id).await
         })
         .await
 }
@@ -85,7 +85,7 @@ pub async fn force_deletion(
     ctx: &Ctx,
     id: InstanceId,
     mode: ForceMode,
-) -> Result<NamedInstance, ActionError> {
+) -> Result<NamedInstance, InstanceError> {
     let action = match mode {
         ForceMode::SkipHooks => InstanceAction::SkipHooks,
         ForceMode::CurrentVersion => InstanceAction::CurrentVersion,
@@ -112,7 +112,7 @@ pub async fn force_deletion(
                 json!({ "mode": mode, "error": found.instance.error }),
             )
             .await?;
-            Ok(reload(tx, ctx, id).await?)
+            reload(tx, ctx, id).await
         })
         .await
 }

@@ -38,6 +38,9 @@ pub enum InstanceError {
     /// A ready instance cannot be installed again at the moment, and why.
     #[error("the instance cannot be retried now: {0}")]
     NotRetryable(&'static str),
+    /// The instance's condition does not allow the action.
+    #[error("{0}")]
+    Refused(&'static str),
     /// The task is about something that is not to be done any more.
     #[error("the task no longer applies: the instance's status is now {status}")]
     Outdated {

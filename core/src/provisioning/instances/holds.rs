@@ -5,9 +5,7 @@ use serde_json::json;
 use super::service::{lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
-use super::{
-    ActionError, InstanceAction, InstanceError, NamedInstance, definitions_store, notices, rollouts,
-};
+use super::{InstanceAction, InstanceError, NamedInstance, definitions_store, notices, rollouts};
 use crate::Deps;
 use crate::delivery::notifications::InstanceFailure;
 use crate::formats::ids::{IdSource, InstanceId};
@@ -29,7 +27,7 @@ pub async fn set_hold(
     ctx: &Ctx,
     id: InstanceId,
     reason: Option<&str>,
-) -> Result<NamedInstance, ActionError> {
+) -> Result<NamedInstance, InstanceError> {
     let (action, name, (kind, message)) = match reason {
         Some(why) => {
             (InstanceAction::Hold, Action::InstanceHold, ("held", format!("Held at its version: {why}")))
@@ -45,14 +43,14 @@ pub async fn set_hold(
             let found = lock_for(tx, ctx, id, action).await?;
             if reason.is_some_and(|reason| !is_line(reason, REASON_CHARS_MAX)) {
                 let why = format!("must be one line of 1 to {REASON_CHARS_MAX} characters");
-                return Err(InstanceError::from(InvalidField::new("reason", why)).into());
+                return Err(InvalidField::new("reason", why).into());
             }
             definitions_store::set_operator_hold(tx, id, reason).await?;
             // An upgrade that awaits approval is then withdrawn.
             tasks::service::hasten(tx, id.0).await?;
             store::add_event(tx, deps.ids, found.place(), (kind, &message), None).await?;
             record(tx, &ctx.actor, &found.instance, name, json!({ "reason": reason })).await?;
-            Ok(reload(tx, ctx, id).await?)
+            reload(tx, ctx, id).await
         })
         .await
 }

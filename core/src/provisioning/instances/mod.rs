@@ -104,8 +104,6 @@ mod volumes_store;
 pub(crate) mod wishes;
 
 #[cfg(feature = "store")]
-pub use actions::ActionError;
-#[cfg(feature = "store")]
 pub use error::InstanceError;
 pub use lifecycle::InstanceStatus;
 pub use model::{

@@ -11,10 +11,9 @@ pub use super::holds::set_hold;
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    ActionError, Instance, InstanceAction, InstanceDetail, InstanceError, InstanceFilter, InstanceStatus,
-    NamedDetail, NamedInstance, OrderRequest, RevealedOutputs, actions, activity_store, attention, changes,
-    changes_store, deliveries, live_store, module_health, outputs, outputs_store, rules, secrets,
-    volumes_store,
+    Instance, InstanceAction, InstanceDetail, InstanceError, InstanceFilter, InstanceStatus, NamedDetail,
+    NamedInstance, OrderRequest, RevealedOutputs, actions, activity_store, attention, changes, changes_store,
+    deliveries, live_store, module_health, outputs, outputs_store, rules, secrets, volumes_store,
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
@@ -173,7 +172,7 @@ pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOu
 
 /// Checks the health, and reads and delivers the outputs again.
 #[plumbline_macros::boxed]
-pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
+pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
     deps.db
         .transaction(async |tx| {
             let workspace = hidden::lock(tx, id).await?;
@@ -185,7 +184,7 @@ pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInst
                 module_health::ensure_check(tx, deps, workspace, id).await?;
             }
             record(tx, &ctx.actor, &found.instance, Action::InstanceRefresh, json!({})).await?;
-            Ok(reload(tx, ctx, id).await?)
+            reload(tx, ctx, id).await
         })
         .await
 }
@@ -260,8 +259,8 @@ pub(super) async fn lock_for(
     ctx: &Ctx,
     id: InstanceId,
     action: InstanceAction,
-) -> Result<StoredInstance, ActionError> {
-    ctx.require(actions::permission(action)).map_err(InstanceError::from)?;
+) -> Result<StoredInstance, InstanceError> {
+    ctx.require(actions::permission(action))?;
     let found = lock(tx, ctx, id).await?;
     actions::check(action, &found, &activity_store::get(tx, id).await?)?;
     Ok(found)

@@ -36,12 +36,6 @@ pub enum AdoptionRefusal {
         /// The serial of the last adoption.
         adopted: i64,
     },
-    /// Two workspaces would manage the same resources.
-    #[error(
-        "another workspace has adopted this state, and both would manage the same resources. Select this workspace's own \
-         state with --backend-config or `plumb workspace update --terraform-workspace`"
-    )]
-    AdoptedElsewhere,
     /// Starting empty would lose track of resources.
     #[error("the workspace already has a state, so it cannot start empty. See `plumb state versions`")]
     HasState,

@@ -8,9 +8,6 @@ use crate::platform::ports::BlobError;
 use crate::targets::state_stores::StateStoreError;
 use crate::targets::workspaces::Locked;
 
-pub(super) const EXTERNAL_STATE: &str = "this workspace keeps its state in its own backend, and Plumbline has only a read-only \
-     copy. Run Terraform against that backend, or move the state with `plumb workspace adopt`";
-
 /// What the use cases of the state can say went wrong.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
@@ -20,6 +17,18 @@ pub enum StateError {
     /// The caller may not.
     #[error(transparent)]
     Access(#[from] AccessError),
+    /// Plumbline has only a copy of the state.
+    #[error(
+        "this workspace keeps its state in its own backend, and Plumbline has only a read-only copy. Run Terraform \
+         against that backend, or move the state with `plumb workspace adopt`"
+    )]
+    External,
+    /// A rollback or a promotion conflicts with another state.
+    #[error(transparent)]
+    Held(StateHeld),
+    /// An adoption conflicts with another workspace's state.
+    #[error(transparent)]
+    AdoptionHeld(StateHeld),
     /// The workspace's state belongs to its runs.
     #[error(
         "only apply runs can write or lock this workspace's state (state_writes is runs_only). Migrate a state with \
@@ -168,53 +177,6 @@ pub enum StateHeld {
          them is encrypted or too large. Compare them, push the quarantined one if it has everything, and discard it"
     )]
     Incomparable,
-}
-
-/// For the released functions, whose error cannot name the other workspace.
-impl From<StateHeld> for StateError {
-    fn from(held: StateHeld) -> Self {
-        match held {
-            StateHeld::Diverged(_) | StateHeld::Incomparable => Self::HeadMoved,
-            StateHeld::Same(_) | StateHeld::Raced(_) => AdoptionRefusal::AdoptedElsewhere.into(),
-        }
-    }
-}
-
-/// Why an adoption failed. Unlike the released [`StateError`], it can name the workspace that has the state.
-#[derive(Debug, thiserror::Error)]
-pub enum AdoptionError {
-    /// Another workspace has the state.
-    #[error(transparent)]
-    Held(StateHeld),
-    /// Any other cause.
-    #[error(transparent)]
-    State(#[from] StateError),
-}
-
-impl From<DbError> for AdoptionError {
-    fn from(error: DbError) -> Self {
-        Self::State(error.into())
-    }
-}
-
-/// Why a use case that needs a managed state failed. The released [`StateError`] has no variant for an external state.
-#[derive(Debug, thiserror::Error)]
-pub enum StateAccessError {
-    /// Plumbline has only a copy of the state.
-    #[error("{EXTERNAL_STATE}")]
-    External,
-    /// Any other cause.
-    #[error(transparent)]
-    Other(StateError),
-}
-
-impl<T> From<T> for StateAccessError
-where
-    StateError: From<T>,
-{
-    fn from(error: T) -> Self {
-        Self::Other(error.into())
-    }
 }
 
 impl From<StateStoreError> for StateError {

@@ -36,9 +36,7 @@ pub use adoption::{AdoptionRefusal, ExistingState, judge_adoption};
 pub use body::parse_state;
 pub use contents::{Addresses, StateDiff, StateOutput, StateOutputs, Unreadable, Withheld};
 #[cfg(feature = "store")]
-pub use error::StateError;
-#[cfg(feature = "store")]
-pub use error::{AdoptionError, StateAccessError, StateHeld};
+pub use error::{StateError, StateHeld};
 pub use model::{
     BadLock, LockInfo, LockView, LockWaiter, QuarantinedStateView, StateConsumer, StateHead,
     StateVersionView, StateWrites,

@@ -5,7 +5,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::selections::{Selections, Shift};
-use super::writes::{self, Consent, Edit, WriteError};
+use super::writes::{self, Consent, Edit};
 use super::{
     InvalidField, RepoUrl, Workspace, WorkspaceChange, WorkspaceError, guesses, imports, patterns, rules,
     store,
@@ -166,7 +166,7 @@ pub(crate) fn combined(
 
 /// Changes all selected workspaces or none. A dry run fails where the real request would.
 #[plumbline_macros::boxed]
-pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<Assigned, WriteError> {
+pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<Assigned, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let (unit, local) = (ctx.unit()?, deps.local_repos());
     let AssignRequest { repo_url, mut assignments, dry_run, confirm_access } = request;

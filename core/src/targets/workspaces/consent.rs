@@ -2,7 +2,7 @@
 //! lifts.
 
 use super::selections::{Selection, Shift};
-use super::{InvalidField, Workspace, WorkspaceError};
+use super::{Workspace, WorkspaceError};
 
 /// Grants and rules that a refusal names in its text.
 const NAMED_MAX: usize = 10;
@@ -30,22 +30,13 @@ pub struct Unconfirmed {
     pub selections: Vec<Selection>,
 }
 
-/// Why a workspace was not written. The released [`WorkspaceError`] cannot get a variant.
-#[derive(Debug, thiserror::Error)]
-pub enum WriteError {
-    #[error(transparent)]
-    Unconfirmed(Unconfirmed),
-    #[error(transparent)]
-    Workspace(WorkspaceError),
-}
-
 impl Consent {
     /// From a request's `confirm_access`.
     pub fn of(confirm_access: bool) -> Self {
         if confirm_access { Self::Confirmed } else { Self::Shown }
     }
 
-    pub(super) fn check(self, workspace: &Workspace, shift: &Shift) -> Result<(), WriteError> {
+    pub(super) fn check(self, workspace: &Workspace, shift: &Shift) -> Result<(), WorkspaceError> {
         let (name, environment) = (&workspace.name, workspace.environment.clone());
         let (widened, what) = match self {
             Self::Confirmed => return Ok(()),
@@ -77,7 +68,7 @@ impl Consent {
             }
         };
         let message = format!("{}. {remedy}", clauses.join("; and "));
-        Err(WriteError::Unconfirmed(Unconfirmed {
+        Err(WorkspaceError::Unconfirmed(Unconfirmed {
             message,
             environment,
             selections: [widened, lifted].concat(),
@@ -90,27 +81,4 @@ fn summaries(selections: &[Selection]) -> String {
     named
         .extend((selections.len() > NAMED_MAX).then(|| format!("and {} more", selections.len() - NAMED_MAX)));
     named.join("; ")
-}
-
-impl WriteError {
-    /// For the released functions, which cannot confirm.
-    pub(crate) fn into_released(self) -> WorkspaceError {
-        match self {
-            Self::Unconfirmed(Unconfirmed { message, selections, .. }) => {
-                let field =
-                    if selections.iter().any(Selection::permits) { "environment" } else { "workspace" };
-                InvalidField::new(field, message).into()
-            }
-            Self::Workspace(error) => error,
-        }
-    }
-}
-
-impl<T> From<T> for WriteError
-where
-    WorkspaceError: From<T>,
-{
-    fn from(error: T) -> Self {
-        Self::Workspace(error.into())
-    }
 }

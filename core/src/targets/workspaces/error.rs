@@ -1,7 +1,7 @@
 //! What the use cases of workspaces can say went wrong.
 
+use super::consent::Unconfirmed;
 use super::{InvalidField, Locked};
-use crate::delivery::runs::RunError;
 use crate::formats::ids::RunId;
 use crate::platform::access::AccessError;
 use crate::platform::db::DbError;
@@ -60,9 +60,9 @@ pub enum WorkspaceError {
     /// A person has to decide about a state body first.
     #[error("the workspace has an unresolved quarantined state; promote or discard it first")]
     StateQuarantined,
-    /// Its runs.
+    /// The write gives access or lifts an approval rule without the admin's consent.
     #[error(transparent)]
-    Run(Box<RunError>),
+    Unconfirmed(Unconfirmed),
     /// The caller may not.
     #[error(transparent)]
     Access(#[from] AccessError),
@@ -75,15 +75,6 @@ pub enum WorkspaceError {
     /// The database.
     #[error(transparent)]
     Db(DbError),
-}
-
-impl From<RunError> for WorkspaceError {
-    fn from(error: RunError) -> Self {
-        match error {
-            RunError::Db(error) => Self::Db(error),
-            other => Self::Run(Box::new(other)),
-        }
-    }
 }
 
 /// The unique constraint on what makes a workspace itself.

@@ -26,7 +26,7 @@ use crate::platform::db::{DbError, Tx};
 use crate::targets::cloud_accounts::trusting::has_branch_trust;
 use crate::targets::pools::admission;
 
-pub use super::consent::{Consent, Unconfirmed, WriteError};
+pub use super::consent::Consent;
 
 /// Changes to an existing workspace.
 #[derive(Debug, Default)]
@@ -119,7 +119,7 @@ pub(crate) async fn copy(
     source: &Workspace,
     new: NewWorkspace,
     consent: Consent,
-) -> Result<Written, WriteError> {
+) -> Result<Written, WorkspaceError> {
     let options = options::inherited(tx, source).await?;
     // The copy is planned at once, so the holders of the pool's tokens would get another environment's credentials.
     if let Some(pool) = &options.pool
@@ -150,12 +150,12 @@ pub(crate) async fn update(
     ctx: &Ctx,
     id: WorkspaceId,
     edit: Edit,
-) -> Result<Written, WriteError> {
+) -> Result<Written, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     edit.options.authorize(ctx)?;
     let before = store::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     if edit.version.is_some_and(|seen| seen != before.version) {
-        return Err(WorkspaceError::VersionMismatch { actual: before.version }.into());
+        return Err(WorkspaceError::VersionMismatch { actual: before.version });
     }
     business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
     let selections = match edit.change {
@@ -173,7 +173,7 @@ pub(super) async fn update_locked(
     before: Workspace,
     edit: Edit,
     selections: &Selections,
-) -> Result<Written, WriteError> {
+) -> Result<Written, WorkspaceError> {
     let (id, has_change) = (before.id, edit.change.is_some());
     let selected = selections.locate(tx, id).await?;
     let (mut details, mut confirmed) = (json!({}), Vec::new());

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use plumbline_core::provisioning::catalog::CatalogError;
-use plumbline_core::provisioning::instances::{ActionError, InstanceError};
+use plumbline_core::provisioning::instances::InstanceError;
 
 use super::Problem;
 
@@ -42,7 +42,13 @@ impl From<InstanceError> for Problem {
             | InstanceError::NotResizable(_)
             | InstanceError::NotRetryable(_)
             | InstanceError::Outdated { .. }
-            | InstanceError::RolloutStopped => wrong_status(sentence),
+            | InstanceError::Refused(_)
+            | InstanceError::RolloutStopped => Self::new(
+                StatusCode::CONFLICT,
+                "instance-status",
+                "The instance's status does not allow this",
+                sentence,
+            ),
             InstanceError::Busy => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "instance-busy",
@@ -60,17 +66,4 @@ impl From<InstanceError> for Problem {
             InstanceError::Db(error) => error.into(),
         }
     }
-}
-
-impl From<ActionError> for Problem {
-    fn from(error: ActionError) -> Self {
-        match error {
-            ActionError::Refused(why) => wrong_status(why.to_owned()),
-            ActionError::Instance(error) => error.into(),
-        }
-    }
-}
-
-fn wrong_status(detail: String) -> Problem {
-    Problem::new(StatusCode::CONFLICT, "instance-status", "The instance's status does not allow this", detail)
 }

@@ -1,7 +1,7 @@
 //! What can go wrong with a promotion, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::delivery::promotions::{PromotionError, PromotionFailure};
+use plumbline_core::delivery::promotions::PromotionError;
 
 use super::Problem;
 
@@ -31,15 +31,6 @@ impl From<PromotionError> for Problem {
             PromotionError::Run(error) => error.into(),
             PromotionError::Access(error) => error.into(),
             PromotionError::Db(error) => error.into(),
-        }
-    }
-}
-
-impl From<PromotionFailure> for Problem {
-    fn from(failure: PromotionFailure) -> Self {
-        match failure {
-            PromotionFailure::Copy(error) => error.into(),
-            PromotionFailure::Promotion(error) => error.into(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Problems of the state.
 
 use axum::http::StatusCode;
-use plumbline_core::state_backend::tfstates::{AdoptionError, StateAccessError, StateError, StateHeld};
+use plumbline_core::state_backend::tfstates::StateError;
 
 use super::Problem;
 use crate::body::invalid_field;
@@ -39,8 +39,16 @@ impl From<StateError> for Problem {
                 Self::new(StatusCode::PAYLOAD_TOO_LARGE, "state-too-large", "The state is too large", detail)
                     .with("max_bytes", max_bytes as u64)
             }
-            StateError::Refused(_) => refused(detail),
-            StateError::NotAdopted(_) => not_adopted(detail),
+            // Not 409, which Terraform takes for a held lock.
+            StateError::External => {
+                Self::new(StatusCode::FORBIDDEN, "state-external", "The state is in its own backend", detail)
+            }
+            StateError::Refused(_) | StateError::Held(_) => {
+                conflict("state-refused", "The state was rejected")
+            }
+            StateError::NotAdopted(_) | StateError::AdoptionHeld(_) => {
+                conflict("adoption-refused", "The state was not adopted")
+            }
             StateError::Quarantined { id, .. } => conflict("state-quarantined", "The state was quarantined")
                 .with("quarantined_state_id", id.to_string()),
             StateError::AlreadyResolved(_) | StateError::AlreadyCurrent => {
@@ -60,40 +68,4 @@ impl From<StateError> for Problem {
             StateError::Db(error) => error.into(),
         }
     }
-}
-
-impl From<StateAccessError> for Problem {
-    fn from(error: StateAccessError) -> Self {
-        match error {
-            // Not 409, which Terraform takes for a held lock.
-            StateAccessError::External => {
-                let detail = error.to_string();
-                Self::new(StatusCode::FORBIDDEN, "state-external", "The state is in its own backend", detail)
-            }
-            StateAccessError::Other(error) => error.into(),
-        }
-    }
-}
-
-impl From<AdoptionError> for Problem {
-    fn from(error: AdoptionError) -> Self {
-        match error {
-            AdoptionError::Held(held) => not_adopted(held.to_string()),
-            AdoptionError::State(error) => error.into(),
-        }
-    }
-}
-
-impl From<StateHeld> for Problem {
-    fn from(held: StateHeld) -> Self {
-        refused(held.to_string())
-    }
-}
-
-fn refused(detail: String) -> Problem {
-    Problem::new(StatusCode::CONFLICT, "state-refused", "The state was rejected", detail)
-}
-
-fn not_adopted(detail: String) -> Problem {
-    Problem::new(StatusCode::CONFLICT, "adoption-refused", "The state was not adopted", detail)
 }

@@ -2,7 +2,6 @@
 
 use axum::http::StatusCode;
 use plumbline_core::orchestration::unblocking::UnblockError;
-use plumbline_core::targets::workspaces::writes::WriteError;
 use plumbline_core::targets::workspaces::{InvalidField, Locked, WorkspaceError};
 use serde_json::json;
 
@@ -54,7 +53,11 @@ impl From<WorkspaceError> for Problem {
             WorkspaceError::NotLocked => {
                 conflict("workspace-not-locked", "The workspace is not locked", sentence)
             }
-            WorkspaceError::Run(error) => (*error).into(),
+            WorkspaceError::Unconfirmed(refusal) => {
+                conflict("access-unconfirmed", "The access must be confirmed", sentence)
+                    .with("environment", refusal.environment)
+                    .with("selectors", json!(refusal.selections))
+            }
             WorkspaceError::StateQuarantined => {
                 conflict("state-quarantined", "A quarantined state needs review", sentence)
             }
@@ -78,21 +81,8 @@ impl From<UnblockError> for Problem {
             )
             .with("key", key),
             UnblockError::Workspace(error) => error.into(),
+            UnblockError::Run(error) => error.into(),
             UnblockError::Db(error) => error.into(),
-        }
-    }
-}
-
-impl From<WriteError> for Problem {
-    fn from(error: WriteError) -> Self {
-        match error {
-            WriteError::Unconfirmed(refusal) => {
-                let detail = refusal.to_string();
-                Self::new(StatusCode::CONFLICT, "access-unconfirmed", "The access must be confirmed", detail)
-                    .with("environment", refusal.environment)
-                    .with("selectors", json!(refusal.selections))
-            }
-            WriteError::Workspace(error) => error.into(),
         }
     }
 }

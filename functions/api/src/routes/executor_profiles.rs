@@ -10,7 +10,6 @@ use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::targets::workspaces::WorkspaceError;
 use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::profiles::{self, ExecutorProfile};
-use plumbline_core::targets::workspaces::writes::WriteError;
 use serde::{Deserialize, Serialize};
 
 use super::workspaces::answer_write;
@@ -66,9 +65,7 @@ async fn select_executor_profile(
     match workspace_edits::set(&deps, &ctx, id, options).await {
         Ok(written) => answer_write(&deps, &ctx, written).await,
         // This route has another name for the field.
-        Err(WriteError::Workspace(WorkspaceError::Invalid(wrong))) => {
-            Err(invalid_field("profile", &wrong.reason))
-        }
+        Err(WorkspaceError::Invalid(wrong)) => Err(invalid_field("profile", &wrong.reason)),
         Err(error) => Err(error.into()),
     }
 }

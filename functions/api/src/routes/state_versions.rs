@@ -142,7 +142,7 @@ async fn roll_back_state(
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
 ) -> Result<Response, Problem> {
-    let version = service::versions::rollback(&deps, &ctx, id).await??;
+    let version = service::versions::rollback(&deps, &ctx, id).await?;
     let location = format!("/api/v1/state-versions/{}", version.id);
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], Json(version)).into_response())
 }
@@ -198,7 +198,7 @@ async fn promote_quarantined_state(
     Caller(ctx): Caller,
     Path(id): Path<QuarantinedStateId>,
 ) -> Result<Json<StateVersionView>, Problem> {
-    Ok(Json(service::quarantine::promote(&deps, &ctx, id).await??))
+    Ok(Json(service::quarantine::promote(&deps, &ctx, id).await?))
 }
 
 /// Discard a quarantined state. Its content is kept in the object store.

@@ -10,8 +10,8 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::runs;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::access::{Ctx, Permission};
+use plumbline_core::state_backend::tfstates::StateError;
 use plumbline_core::state_backend::tfstates::service::{self, tfe};
-use plumbline_core::state_backend::tfstates::{StateAccessError, StateError};
 use serde_json::Value;
 
 use super::documents::Document;
@@ -48,9 +48,7 @@ async fn lock(
     let reason = body["data"]["attributes"]["reason"].as_str().or(body["reason"].as_str());
     match tfe::lock(&deps, &ctx, id, reason.unwrap_or_default()).await {
         Ok(()) => Ok(Document::one(workspaces::resource(&deps, &ctx, id).await?)),
-        Err(StateAccessError::Other(StateError::Locked { holder })) => {
-            Err(locked("The workspace is already locked", &holder))
-        }
+        Err(StateError::Locked { holder }) => Err(locked("The workspace is already locked", &holder)),
         Err(error) => Err(state_versions::refused(&deps, &ctx, error, id).await),
     }
 }
@@ -61,7 +59,7 @@ async fn unlock(
     Located(id): Located,
 ) -> Result<Document, Problem> {
     match tfe::unlock(&deps, &ctx, id).await {
-        Err(StateAccessError::Other(StateError::Locked { holder })) => {
+        Err(StateError::Locked { holder }) => {
             // Clients match "is locked by Run" and "is locked by User".
             let title = match service::get_lock(&deps, &ctx, id).await?.run_id {
                 Some(_) => "The workspace is locked by Run",
@@ -86,7 +84,7 @@ async fn unlocked(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    outcome: Result<bool, StateAccessError>,
+    outcome: Result<bool, StateError>,
 ) -> Result<Document, Problem> {
     let mut problem = match outcome {
         Ok(true) => {
@@ -94,7 +92,7 @@ async fn unlocked(
             return Ok(Document::one(workspaces::resource(deps, ctx, id).await?));
         }
         Ok(false) => state_versions::quarantined(),
-        Err(error @ StateAccessError::Other(StateError::NotLocked)) => return Err(error.into()),
+        Err(error @ StateError::NotLocked) => return Err(error.into()),
         Err(error) => Problem::from(error),
     };
     if problem.status == StatusCode::CONFLICT.as_u16() {

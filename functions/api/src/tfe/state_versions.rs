@@ -10,7 +10,7 @@ use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::grants::Operation;
 use plumbline_core::state_backend::tfstates::service::tfe::{self, AnnouncedState, Written};
 use plumbline_core::state_backend::tfstates::service::{self, StateBody};
-use plumbline_core::state_backend::tfstates::{StateAccessError, StateError, StateVersionView};
+use plumbline_core::state_backend::tfstates::{StateError, StateVersionView};
 use plumbline_core::targets::workspaces;
 use serde::Deserialize;
 use serde_json::json;
@@ -86,8 +86,8 @@ pub(super) fn quarantined() -> Problem {
 }
 
 /// Why a lock or write failed. The general text for `runs_only` suggests options that do not help a `cloud` block.
-pub(super) async fn refused(deps: &Deps, ctx: &Ctx, error: StateAccessError, id: WorkspaceId) -> Problem {
-    let is_runs_only = matches!(error, StateAccessError::Other(StateError::RunsOnly));
+pub(super) async fn refused(deps: &Deps, ctx: &Ctx, error: StateError, id: WorkspaceId) -> Problem {
+    let is_runs_only = matches!(error, StateError::RunsOnly);
     let mut problem = Problem::from(error);
     if is_runs_only {
         // A `cloud` block finds only a workspace whose name is unique.
@@ -106,7 +106,7 @@ async fn explained<T>(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    result: Result<T, StateAccessError>,
+    result: Result<T, StateError>,
 ) -> Result<T, Problem> {
     match result {
         Ok(value) => Ok(value),

@@ -3,15 +3,13 @@
 use bytes::Bytes;
 use md5::Digest as _;
 
-use super::adoptions::{begin, finish_adoption};
+use super::adoptions::{begin_adoption, finish_adoption};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::StateUploadBegin;
 use crate::platform::access::Ctx;
-use crate::state_backend::tfstates::{
-    Adoption, AdoptionAnswer, AdoptionError, StateError, parse_state, store,
-};
+use crate::state_backend::tfstates::{Adoption, AdoptionAnswer, StateError, parse_state, store};
 
 /// Begins an adoption, uploads the state for the caller, and commits. Without `source`, the state must be empty. With
 /// `replaces`, it may have a different lineage than the workspace's state, and storing nothing is an error.
@@ -23,8 +21,8 @@ pub async fn adopt_file(
     source: Option<String>,
     body: Bytes,
     replaces: bool,
-) -> Result<AdoptionAnswer, AdoptionError> {
-    let facts = parse_state(&body).map_err(StateError::from)?;
+) -> Result<AdoptionAnswer, StateError> {
+    let facts = parse_state(&body)?;
     let tfstate = StateUploadBegin {
         lock_id: None,
         serial: facts.serial,
@@ -35,16 +33,16 @@ pub async fn adopt_file(
         terraform_version: facts.terraform_version,
     };
     let adoption = Adoption { source, tfstate };
-    let begun = begin(deps, ctx, workspace_id, &adoption, replaces).await?;
+    let begun = begin_adoption(deps, ctx, workspace_id, &adoption, replaces).await?;
     if replaces && !begun.effect.stores() {
         let reason =
             "nothing was replaced: the workspace already has this lineage, with this serial or a later one";
-        return Err(StateError::Invalid(reason).into());
+        return Err(StateError::Invalid(reason));
     }
     let Some(upload_id) = begun.upload.as_ref().map(|upload| upload.upload_id) else { return Ok(begun) };
     let upload =
         store::find_upload(&deps.db.conn().await?, ctx.scope.unit(), workspace_id, upload_id).await?;
     let upload = upload.ok_or(StateError::NotFound("upload"))?;
-    deps.blobs.put(&upload.key, body, "application/json").await.map_err(StateError::from)?;
+    deps.blobs.put(&upload.key, body, "application/json").await?;
     finish_adoption(deps, ctx, (workspace_id, upload_id), &adoption, replaces).await
 }

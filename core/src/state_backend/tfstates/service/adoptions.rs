@@ -16,8 +16,8 @@ use crate::platform::db::Tx;
 use crate::state_backend::tfstates::contents::Beginning;
 use crate::state_backend::tfstates::store::{self, StateRow, UploadRow, UploadStatus};
 use crate::state_backend::tfstates::{
-    Adoption, AdoptionAnswer, AdoptionEffect, AdoptionError, AdoptionRefusal, ExistingState, StateError,
-    external, judge_adoption,
+    Adoption, AdoptionAnswer, AdoptionEffect, AdoptionRefusal, ExistingState, StateError, external,
+    judge_adoption,
 };
 use crate::targets::state_stores::service::Home;
 use crate::targets::workspaces;
@@ -25,18 +25,9 @@ use crate::targets::workspaces;
 const SOURCE_BYTES_MAX: usize = 2048;
 
 /// Decides an adoption and, if there is something to store, returns where to upload the state.
-pub async fn begin_adoption(
-    deps: &Deps,
-    ctx: &Ctx,
-    workspace_id: WorkspaceId,
-    adoption: &Adoption,
-) -> Result<AdoptionAnswer, StateError> {
-    begin(deps, ctx, workspace_id, adoption, false).await
-}
-
 /// `replaces` lets this adoption, and no other write, replace a state with a different lineage.
 #[plumbline_macros::boxed]
-pub(super) async fn begin(
+pub async fn begin_adoption(
     deps: &Deps,
     ctx: &Ctx,
     workspace_id: WorkspaceId,
@@ -67,7 +58,7 @@ pub async fn finish_adoption(
     ids: (WorkspaceId, StateUploadId),
     adoption: &Adoption,
     replaces: bool,
-) -> Result<AdoptionAnswer, AdoptionError> {
+) -> Result<AdoptionAnswer, StateError> {
     let (workspace_id, upload_id) = ids;
     require_valid(ctx, adoption)?;
     let upload =
@@ -94,7 +85,7 @@ async fn commit(
     (arrived, compared, home): (Beginning, &Compared, &Home),
     adoption: &Adoption,
     replaces: bool,
-) -> Result<AdoptionEffect, AdoptionError> {
+) -> Result<AdoptionEffect, StateError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let row = lock(&tx, ctx, seen.workspace_id).await?;
@@ -105,7 +96,7 @@ async fn commit(
         return Ok(effect);
     }
     let decided = match decide(&tx, ctx, &row, adoption, replaces).await {
-        Err(StateError::Db(error)) => return Err(error.into()),
+        Err(error @ StateError::Db(_)) => return Err(error),
         Ok(_) if arrived.contradiction.is_some() => {
             Err(StateError::Invalid("the uploaded file is not a state with the declared serial and lineage"))
         }
@@ -117,9 +108,9 @@ async fn commit(
     let decided = match decided {
         Ok(effect) if effect.stores() => {
             let held = compared.refusal(&tx, ctx, &row, &upload.lineage).await?;
-            held.map_or(Ok(effect), |held| Err(AdoptionError::Held(held)))
+            held.map_or(Ok(effect), |held| Err(StateError::AdoptionHeld(held)))
         }
-        decided => decided.map_err(AdoptionError::State),
+        decided => decided,
     };
     let is_stored = decided.as_ref().is_ok_and(|effect| effect.stores());
     if is_stored {

@@ -13,7 +13,7 @@ use crate::formats::text::short_id;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Draft};
 use crate::platform::db::{DbError, Query};
-use crate::state_backend::tfstates::{HeldBy, LockInfo, LockView, StateAccessError, StateError, store};
+use crate::state_backend::tfstates::{HeldBy, LockInfo, LockView, StateError, store};
 
 /// How often a call looks again after losing a race for the row. Every lost race is somebody else's success.
 const RACES_MAX: usize = 16;
@@ -33,7 +33,7 @@ pub async fn lock(
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
     info: &LockInfo,
-) -> Result<(), StateAccessError> {
+) -> Result<(), StateError> {
     acquire(deps, actor, workspace_id, info, true).await
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn acquire(
     workspace_id: WorkspaceId,
     info: &LockInfo,
     is_repeatable: bool,
-) -> Result<(), StateAccessError> {
+) -> Result<(), StateError> {
     let by = actor.require_write()?;
     let info = &told(deps, actor, info);
     let conn = deps.db.conn().await?;
@@ -58,11 +58,11 @@ pub(super) async fn acquire(
                 return Ok(());
             }
             remember_waiter(&conn, &row, info).await;
-            return Err(StateError::Locked { holder: held.info.clone() }.into());
+            return Err(StateError::Locked { holder: held.info.clone() });
         }
         if let Err(refused) = actor.require_not_locked_out(&row) {
             remember_waiter(&conn, &row, info).await;
-            return Err(refused.into());
+            return Err(refused);
         }
         let details = json!({ "lock_id": info.id(), "generation": row.generation + 1 });
         let entry = Draft::of(&actor.author().entry(&row, Action::StateLock, details));
@@ -72,10 +72,10 @@ pub(super) async fn acquire(
         if let HeldBy::Executor(id) = by
             && !store::may_live(&conn, id).await?
         {
-            return Err(StateError::ExecutorStopped.into());
+            return Err(StateError::ExecutorStopped);
         }
     }
-    Err(too_many_races().into())
+    Err(too_many_races())
 }
 
 /// What whoever meets the lock is shown: a person's words as they sent them, of a run which one it is and where.
@@ -101,7 +101,7 @@ pub async fn unlock(
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
     info: &LockInfo,
-) -> Result<(), StateAccessError> {
+) -> Result<(), StateError> {
     let by = actor.require_write()?;
     let conn = deps.db.conn().await?;
     for _ in 0..RACES_MAX {
@@ -111,14 +111,14 @@ pub async fn unlock(
             return if row.last_lock_id.as_deref() == Some(info.id()) {
                 Ok(())
             } else {
-                Err(StateError::NotTheHolder("the lock was force-unlocked or never acquired".into()).into())
+                Err(StateError::NotTheHolder("the lock was force-unlocked or never acquired".into()))
             };
         };
         if held.id != info.id() {
-            return Err(StateError::NotTheHolder(format!("the current lock ID is {}", held.id)).into());
+            return Err(StateError::NotTheHolder(format!("the current lock ID is {}", held.id)));
         }
         if held.held_by().is_some_and(|holder| !holder.lets(by)) {
-            return Err(StateError::NotTheHolder("a run holds it; use force-unlock instead".into()).into());
+            return Err(StateError::NotTheHolder("a run holds it; use force-unlock instead".into()));
         }
         let details = json!({ "lock_id": info.id(), "generation": row.generation });
         let entry = Draft::of(&actor.author().entry(&row, Action::StateUnlock, details));
@@ -126,10 +126,10 @@ pub async fn unlock(
             return Ok(());
         }
         if store::has_pending_upload(&conn, &row, info.id()).await? {
-            return Err(StateError::UploadUnresolved.into());
+            return Err(StateError::UploadUnresolved);
         }
     }
-    Err(too_many_races().into())
+    Err(too_many_races())
 }
 
 fn too_many_races() -> StateError {
@@ -146,8 +146,8 @@ pub async fn force_unlock(
     deps: &Deps,
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
-) -> Result<(), StateAccessError> {
-    let StateActor::Person(ctx) = actor else { return Err(StateError::NotForExecutors.into()) };
+) -> Result<(), StateError> {
+    let StateActor::Person(ctx) = actor else { return Err(StateError::NotForExecutors) };
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let mut conn = deps.db.conn().await?;
@@ -155,12 +155,12 @@ pub async fn force_unlock(
     let row = lock_row(&tx, actor.unit(), workspace_id).await?;
     require_managed(&row)?;
     let Some(held) = &row.lock else {
-        return Err(row.workspace_lock.map_or(StateError::NotLocked, StateError::WorkspaceLocked).into());
+        return Err(row.workspace_lock.map_or(StateError::NotLocked, StateError::WorkspaceLocked));
     };
     if let Some(executor_id) = held.executor_id
         && store::may_live(&tx, executor_id).await?
     {
-        return Err(StateError::HolderMayLive.into());
+        return Err(StateError::HolderMayLive);
     }
     store::take_away_lock(&tx, &row).await?;
     let details = json!({

@@ -34,7 +34,7 @@ use serde_json::Value;
 
 use super::rules;
 use super::store::{self, StateRow};
-use super::{HeldBy, StateAccessError, StateError, StateHead, StateWrites, WriteFence};
+use super::{HeldBy, StateError, StateHead, StateWrites, WriteFence};
 use crate::formats::ids::{
     BusinessUnitId, ExecutorId, QuarantinedStateId, RunId, StateVersionId, WorkspaceId,
 };
@@ -46,8 +46,7 @@ use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
 
 pub use adopted_files::adopt_file;
-pub use adoptions::begin_adoption;
-pub use adoptions::finish_adoption;
+pub use adoptions::{begin_adoption, finish_adoption};
 pub(crate) use changes::{ComparedState, changed_resources};
 pub(crate) use contents::{look_into, note};
 pub(crate) use copies::{BegunCopy, StagedCopy, check_copy};
@@ -135,7 +134,7 @@ impl StateActor<'_> {
     ///
     /// An admin, who could also adopt it, may write the first state of a workspace without a repository. That is how
     /// `terraform init` moves a local state into the workspace that it has created.
-    fn require_writable(&self, row: &StateRow) -> Result<(), StateAccessError> {
+    fn require_writable(&self, row: &StateRow) -> Result<(), StateError> {
         require_managed(row)?;
         match (self, row.state_writes) {
             (Self::Person(ctx), StateWrites::RunsOnly) => {
@@ -143,7 +142,7 @@ impl StateActor<'_> {
                 if is_first && ctx.require(Permission::AdministerState).is_ok() {
                     Ok(())
                 } else {
-                    Err(StateError::RunsOnly.into())
+                    Err(StateError::RunsOnly)
                 }
             }
             (Self::Person(_), StateWrites::RunsAndPeople) | (Self::Executor { .. }, _) => Ok(()),
@@ -243,8 +242,8 @@ async fn require_read(query: &impl Query, ctx: &Ctx, workspace_id: WorkspaceId) 
 }
 
 /// Refuses what would use the copy of an external state as the state.
-fn require_managed(row: &StateRow) -> Result<(), StateAccessError> {
-    if row.is_external { Err(StateAccessError::External) } else { Ok(()) }
+fn require_managed(row: &StateRow) -> Result<(), StateError> {
+    if row.is_external { Err(StateError::External) } else { Ok(()) }
 }
 
 async fn find_row(

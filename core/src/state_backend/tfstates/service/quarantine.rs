@@ -17,7 +17,7 @@ use crate::state_backend::resources;
 use crate::state_backend::tfstates::contents;
 use crate::state_backend::tfstates::store::{self, NewVersion, QuarantinedRow, StateRow};
 use crate::state_backend::tfstates::{
-    QuarantinedStateView, RefuseReason, StateAccessError, StateError, StateHeld, StateVersionView, Unreadable,
+    QuarantinedStateView, RefuseReason, StateError, StateHeld, StateVersionView, Unreadable,
 };
 
 const FORGOTTEN_NAMED_MAX: usize = 5;
@@ -39,14 +39,9 @@ pub async fn list_quarantined(
     Ok(Page::from_rows(rows, page.limit, |quarantined| quarantined.id.0))
 }
 
-/// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one. The inner error
-/// names another workspace that has the state, or the resources that would be forgotten.
+/// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one.
 #[plumbline_macros::boxed]
-pub async fn promote(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: QuarantinedStateId,
-) -> Result<Result<StateVersionView, StateHeld>, StateAccessError> {
+pub async fn promote(deps: &Deps, ctx: &Ctx, id: QuarantinedStateId) -> Result<StateVersionView, StateError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let quarantined = find_open(deps, ctx, id).await?;
@@ -61,10 +56,10 @@ pub async fn promote(
     let lowest = early.head.as_ref().map_or(0, |head| head.serial + 1);
     // The serial is also inside the encrypted data.
     if facts.opaque && facts.serial < lowest {
-        return Err(StateError::Opaque.into());
+        return Err(StateError::Opaque);
     }
     if let Some(refusal) = divergence(deps, &early, &quarantined, &body, facts.serial).await? {
-        return Ok(Err(refusal));
+        return Err(StateError::Held(refusal));
     }
     let (copied, key, store_id) = match &contents.serial_at {
         // As it is, it stays where it is.
@@ -97,14 +92,12 @@ pub async fn promote(
     let committed = commit_promotion(deps, ctx, &early, &quarantined, &new).await;
     // A database error may hide a commit that stands: then the row needs the body.
     if let Some((_, blobs)) = &copied
-        && !matches!(&committed, Ok(Ok(())) | Err(StateError::Db(_)))
+        && !matches!(&committed, Ok(()) | Err(StateError::Db(_)))
     {
         discard_body(&**blobs, &key).await;
     }
-    if let Err(held) = committed? {
-        return Ok(Err(held));
-    }
-    Ok(Ok(super::get_version(deps, ctx, new_id).await?))
+    committed?;
+    super::get_version(deps, ctx, new_id).await
 }
 
 /// Refuses if the current state may have resources that the quarantined one lacks, unless the latter is recorded to continue
@@ -143,7 +136,7 @@ async fn commit_promotion(
     early: &StateRow,
     quarantined: &QuarantinedRow,
     new: &NewVersion<'_>,
-) -> Result<Result<(), StateHeld>, StateError> {
+) -> Result<(), StateError> {
     let compared = Compared::for_write(deps, early.workspace_id, new).await?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -162,7 +155,7 @@ async fn commit_promotion(
         return Err(StateError::Refused(RefuseReason::OtherLineage));
     }
     if let Some(held) = compared.write_refusal(&tx, ctx, &row, new.lineage).await? {
-        return Ok(Err(held));
+        return Err(StateError::Held(held));
     }
     if !store::resolve_quarantined(&tx, quarantined, ctx.actor.user_id(), "promoted").await? {
         return Err(StateError::AlreadyResolved("promoted or discarded".into()));
@@ -175,7 +168,7 @@ async fn commit_promotion(
     resources::tasks::enqueue(&tx, deps.ids, row.business_unit_id, row.workspace_id).await?;
     accept(&tx, &row, new, &Draft::of(&entry)).await?;
     tx.commit().await?;
-    Ok(Ok(()))
+    Ok(())
 }
 
 /// Decides that a quarantined body is not wanted. Its bytes stay in the object store.
@@ -209,7 +202,7 @@ pub async fn accept_next_lineage(
     deps: &Deps,
     ctx: &Ctx,
     workspace_id: WorkspaceId,
-) -> Result<(), StateAccessError> {
+) -> Result<(), StateError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let mut conn = deps.db.conn().await?;

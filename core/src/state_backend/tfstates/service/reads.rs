@@ -15,7 +15,7 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query};
 use crate::platform::ports::{BlobError, BlobStore};
 use crate::state_backend::tfstates::store::{StateRow, VersionRow};
-use crate::state_backend::tfstates::{Addresses, StateAccessError, StateError, StateHead, contents, store};
+use crate::state_backend::tfstates::{Addresses, StateError, StateHead, contents, store};
 use crate::targets::state_stores::{self, service::Located};
 use crate::targets::workspaces::deletion::find_last_state;
 
@@ -41,7 +41,7 @@ pub async fn read(
     deps: &Deps,
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
-) -> Result<StateBody, StateAccessError> {
+) -> Result<StateBody, StateError> {
     let (row, located) = {
         let conn = deps.db.conn().await?;
         if let StateActor::Person(ctx) = actor {
@@ -70,7 +70,7 @@ pub async fn read(
             require_home(deps, &row).await?;
             Ok(StateBody::Empty)
         }
-        Some(head) => Ok(body(deps, (located, &head.key), head.size_bytes, head.md5).await?),
+        Some(head) => body(deps, (located, &head.key), head.size_bytes, head.md5).await,
     }
 }
 

@@ -13,7 +13,7 @@ use crate::platform::sweep_failures;
 use crate::state_backend::tfstates::contents::Beginning;
 use crate::state_backend::tfstates::store::{self, NewUpload, NewVersion, StateRow, UploadRow, UploadStatus};
 use crate::state_backend::tfstates::{
-    HeldBy, QuarantineReason, SERIAL_MAX, StateAccessError, StateError, Verdict, Write, WriteFence,
+    HeldBy, QuarantineReason, SERIAL_MAX, StateError, Verdict, Write, WriteFence,
 };
 use crate::targets::state_stores::{self, service::Home};
 
@@ -34,14 +34,14 @@ pub async fn begin_upload(
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
     begin: &StateUploadBegin,
-) -> Result<StateUploadAnswer, StateAccessError> {
+) -> Result<StateUploadAnswer, StateError> {
     let by = actor.require_write()?;
     checked(begin)?;
     let fence = match (begin.lock_id.as_deref(), by) {
         (Some(id), by) => WriteFence::Lock { id, by },
         (None, HeldBy::Person(_)) => WriteFence::Unlocked,
         (None, HeldBy::Executor(_)) => {
-            return Err(StateError::Invalid("an executor must send its state lock ID in lock_id").into());
+            return Err(StateError::Invalid("an executor must send its state lock ID in lock_id"));
         }
     };
     let author = actor.author();
@@ -54,7 +54,7 @@ pub async fn begin_upload(
         actor.require_may_write(fence, &row)?;
         let announced = Write { fence, serial: begin.serial, lineage: &begin.lineage, sha256: begin.sha256 };
         if let Verdict::Refuse(reason) = judge(&row, &announced) {
-            return Err(refused(&row, reason).into());
+            return Err(refused(&row, reason));
         }
         let lock_id = begin.lock_id.as_deref();
         let holds = row.lock_facts().zip(lock_id).is_some_and(|(lock, id)| lock.lets(id, by));
@@ -63,7 +63,7 @@ pub async fn begin_upload(
         tx.commit().await?;
         begun
     };
-    Ok(presign(deps, begin, begun).await?)
+    presign(deps, begin, begun).await
 }
 
 /// Inserts the upload, or finds the same one under way. Returns its id and object key.
@@ -117,7 +117,7 @@ pub async fn commit_upload(
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
     upload_id: StateUploadId,
-) -> Result<StateUploadCommit, StateAccessError> {
+) -> Result<StateUploadCommit, StateError> {
     let by = actor.require_write()?;
     let upload = {
         let conn = deps.db.conn().await?;
@@ -131,7 +131,7 @@ pub async fn commit_upload(
     match upload.status {
         UploadStatus::Committed => return Ok(StateUploadCommit::Accepted),
         UploadStatus::Quarantined => return Ok(StateUploadCommit::Quarantined),
-        UploadStatus::Abandoned => return Err(StateError::UploadClosed.into()),
+        UploadStatus::Abandoned => return Err(StateError::UploadClosed),
         UploadStatus::Pending => {}
     }
     let arrived = arrived(deps, &upload).await?.ok_or(StateError::UploadMissing)?;
@@ -159,9 +159,7 @@ pub(crate) async fn settle_uploads(deps: &Deps) -> Result<usize, StateError> {
             let work = Box::pin(sweep_one(deps, upload, *is_over));
             let (item, id) = (format!("state upload {}", upload.id), upload.store_id);
             let outcome = sweep_failures::attempt_with(item, work, move |error| match error {
-                StateAccessError::Other(StateError::Store(error)) => {
-                    sweep_failures::is_external_fault(id, error)
-                }
+                StateError::Store(error) => sweep_failures::is_external_fault(id, error),
                 _ => false,
             });
             settled += usize::from(outcome.await == Some(true));
@@ -170,11 +168,11 @@ pub(crate) async fn settle_uploads(deps: &Deps) -> Result<usize, StateError> {
 }
 
 /// Returns whether the upload was settled. After an error it stays pending, with its object.
-async fn sweep_one(deps: &Deps, upload: &UploadRow, is_over: bool) -> Result<bool, StateAccessError> {
+async fn sweep_one(deps: &Deps, upload: &UploadRow, is_over: bool) -> Result<bool, StateError> {
     if let Some(arrived) = arrived(deps, upload).await? {
         let home = bring_home(deps, upload).await?;
         return match commit(deps, Committer::Sweep, upload, (arrived, &home)).await {
-            Ok(_) | Err(StateAccessError::Other(StateError::UploadClosed)) => Ok(true),
+            Ok(_) | Err(StateError::UploadClosed) => Ok(true),
             Err(error) => Err(error),
         };
     }
@@ -256,7 +254,7 @@ async fn commit(
     committer: Committer<'_>,
     seen: &UploadRow,
     (arrived, home): (Beginning, &Home),
-) -> Result<StateUploadCommit, StateAccessError> {
+) -> Result<StateUploadCommit, StateError> {
     let unit = seen.business_unit_id;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -269,7 +267,7 @@ async fn commit(
     match upload.status {
         UploadStatus::Committed => return Ok(StateUploadCommit::Accepted),
         UploadStatus::Quarantined => return Ok(StateUploadCommit::Quarantined),
-        UploadStatus::Abandoned => return Err(StateError::UploadClosed.into()),
+        UploadStatus::Abandoned => return Err(StateError::UploadClosed),
         UploadStatus::Pending => {}
     }
     let write = Write {
@@ -292,8 +290,8 @@ async fn commit(
         drop(conn);
         discard_body(&*home.blobs, &upload.key).await;
         discard_staged(deps, home, &upload.key).await;
-        let Verdict::Refuse(reason) = verdict else { return Err(StateError::UploadClosed.into()) };
-        return Err(refused(&row, reason).into());
+        let Verdict::Refuse(reason) = verdict else { return Err(StateError::UploadClosed) };
+        return Err(refused(&row, reason));
     }
     let author = committer.author(&upload);
     let new = version_of(deps, &upload, &arrived, home);

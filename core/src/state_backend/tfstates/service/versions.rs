@@ -15,9 +15,7 @@ use crate::platform::page::{Page, PageRequest};
 use crate::state_backend::resources;
 use crate::state_backend::tfstates::contents::{self, Comparison};
 use crate::state_backend::tfstates::store::{self, NewVersion, VersionRow};
-use crate::state_backend::tfstates::{
-    StateAccessError, StateDiff, StateError, StateHeld, StateVersionView, Unreadable,
-};
+use crate::state_backend::tfstates::{StateDiff, StateError, StateVersionView, Unreadable};
 
 /// Versions of a workspace's state, newest first.
 pub async fn list_versions(
@@ -104,19 +102,14 @@ pub(super) async fn begin_comparison(
 }
 
 /// Makes an old version's content the newest version: the same body with the next serial. It changes neither the
-/// history nor the cloud, and a repeated request returns the same version. The inner error names another workspace that
-/// has the state.
+/// history nor the cloud, and a repeated request returns the same version.
 #[plumbline_macros::boxed]
-pub async fn rollback(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: StateVersionId,
-) -> Result<Result<StateVersionView, StateHeld>, StateAccessError> {
+pub async fn rollback(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateVersionView, StateError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let old = get(deps, ctx, id).await?;
     if old.view.is_current {
-        return Err(StateError::AlreadyCurrent.into());
+        return Err(StateError::AlreadyCurrent);
     }
     let (workspace_id, unit) = (old.view.workspace_id, old.business_unit_id);
     let row = find_row(&deps.db.conn().await?, Some(unit), workspace_id).await?;
@@ -125,7 +118,7 @@ pub async fn rollback(
     let current = get(deps, ctx, head.version_id).await?;
     // The same request again, perhaps because its answer was lost: the newest version has this content already.
     if current.view.rolled_back_from == Some(id) {
-        return Ok(Ok(current.view));
+        return Ok(current.view);
     }
     let serial = head.serial + 1;
     let body = old.body(deps).await?;
@@ -133,7 +126,7 @@ pub async fn rollback(
     let serial_at = facts.serial_at.as_ref().ok_or(Unreadable::NoState)?;
     // The serial is sealed inside, too.
     if facts.says.is_opaque {
-        return Err(StateError::Opaque.into());
+        return Err(StateError::Opaque);
     }
     let new_id: StateVersionId = deps.ids.mint();
     let key = key_of(&row, new_id.0);
@@ -158,13 +151,11 @@ pub async fn rollback(
     };
     let committed = commit(deps, ctx, &old, head.version_id, &new).await;
     // A database error may hide a commit that stands: then the row needs the body.
-    if !matches!(&committed, Ok(Ok(())) | Err(StateError::Db(_))) {
+    if !matches!(&committed, Ok(()) | Err(StateError::Db(_))) {
         discard_body(&*home.blobs, &key).await;
     }
-    if let Err(held) = committed? {
-        return Ok(Err(held));
-    }
-    Ok(Ok(get_version(deps, ctx, new_id).await?))
+    committed?;
+    get_version(deps, ctx, new_id).await
 }
 
 async fn commit(
@@ -173,7 +164,7 @@ async fn commit(
     old: &VersionRow,
     seen_head: StateVersionId,
     new: &NewVersion<'_>,
-) -> Result<Result<(), StateHeld>, StateError> {
+) -> Result<(), StateError> {
     let compared = Compared::for_write(deps, old.view.workspace_id, new).await?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -191,7 +182,7 @@ async fn commit(
         return Err(StateError::HeadMoved);
     }
     if let Some(held) = compared.write_refusal(&tx, ctx, &row, new.lineage).await? {
-        return Ok(Err(held));
+        return Err(StateError::Held(held));
     }
     let details = json!({
         "version_id": new.id, "serial": new.serial, "rolled_back_from": old.view.id, "old_serial": old.view.serial,
@@ -201,7 +192,7 @@ async fn commit(
     resources::tasks::enqueue(&tx, deps.ids, row.business_unit_id, row.workspace_id).await?;
     accept(&tx, &row, new, &Draft::of(&entry)).await?;
     tx.commit().await?;
-    Ok(Ok(()))
+    Ok(())
 }
 
 impl VersionRow {

@@ -15,7 +15,7 @@ use crate::platform::db::Tx;
 use crate::platform::ports::BlobStore;
 use crate::state_backend::tfstates::store::{self, NewVersion, StateRow};
 use crate::state_backend::tfstates::{
-    QuarantineReason, StateAccessError, StateError, Verdict, Write, WriteFence, judge_write, parse_state,
+    QuarantineReason, StateError, Verdict, Write, WriteFence, judge_write, parse_state,
 };
 use crate::targets::state_stores::{self, service::Home};
 
@@ -58,14 +58,14 @@ pub async fn write_inline(
     actor: &StateActor<'_>,
     workspace_id: WorkspaceId,
     write: &InlineWrite<'_>,
-) -> Result<WriteOutcome, StateAccessError> {
+) -> Result<WriteOutcome, StateError> {
     let by = actor.require_write()?;
     let max_bytes = deps.limits.inline_state_bytes_max;
     if write.body.len() > max_bytes {
-        return Err(StateError::TooLarge { max_bytes }.into());
+        return Err(StateError::TooLarge { max_bytes });
     }
     if write.lock_id.is_some_and(|id| id.len() > LOCK_ID_LENGTH_MAX || id.contains('\0')) {
-        return Err(StateError::Invalid("ID must be 1 to 255 characters").into());
+        return Err(StateError::Invalid("ID must be 1 to 255 characters"));
     }
     let write = &in_plain_utf8(write);
     let md5 = checked_md5(write)?;
@@ -74,7 +74,7 @@ pub async fn write_inline(
         (Some(id), _) => WriteFence::Lock { id, by },
         (None, StateActor::Person(_)) => WriteFence::Unlocked,
         (None, StateActor::Executor { .. }) => {
-            return Err(StateError::Invalid("an executor must send its state lock ID in ?ID=").into());
+            return Err(StateError::Invalid("an executor must send its state lock ID in ?ID="));
         }
     };
     let judged =
@@ -88,7 +88,7 @@ pub async fn write_inline(
     actor.require_may_write(fence, &early)?;
     let verdict = judge(&early, &judged);
     match verdict {
-        Verdict::Refuse(reason) => return Err(refused(&early, reason).into()),
+        Verdict::Refuse(reason) => return Err(refused(&early, reason)),
         Verdict::AlreadyStored => return Ok(WriteOutcome::AlreadyStored),
         Verdict::Accept | Verdict::Quarantine(_) => {}
     }
@@ -129,7 +129,7 @@ pub async fn write_inline(
         Ok(Settled::Stored(WriteOutcome::AlreadyStored)) => false,
         Ok(Settled::Quarantined { key: kept, .. }) => *kept == key,
         // The commit's answer may be lost while its row stands: a body too many is better than one too few.
-        Err(StateAccessError::Other(StateError::Db(_))) => true,
+        Err(StateError::Db(_)) => true,
         Err(_) => false,
     };
     if !used {
@@ -137,7 +137,7 @@ pub async fn write_inline(
     }
     match settled? {
         Settled::Stored(outcome) => Ok(outcome),
-        Settled::Quarantined { id, reason, .. } => Err(StateError::Quarantined { id, reason }.into()),
+        Settled::Quarantined { id, reason, .. } => Err(StateError::Quarantined { id, reason }),
     }
 }
 
@@ -156,7 +156,7 @@ async fn commit(
     workspace_id: WorkspaceId,
     judged: &Write<'_>,
     new: &NewVersion<'_>,
-) -> Result<Settled, StateAccessError> {
+) -> Result<Settled, StateError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let row = lock_row(&tx, actor.unit(), workspace_id).await?;

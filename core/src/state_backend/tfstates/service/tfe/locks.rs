@@ -9,28 +9,23 @@ use crate::platform::access::{Ctx, Permission};
 use crate::state_backend::tfstates::rules::judge_succession;
 use crate::state_backend::tfstates::service::{StateActor, find_row, locks, require_managed};
 use crate::state_backend::tfstates::store::StateRow;
-use crate::state_backend::tfstates::{LockInfo, StateAccessError, StateError, Verdict};
+use crate::state_backend::tfstates::{LockInfo, StateError, Verdict};
 
 /// Acquires the lock. It fails even if the caller's key holds it, because two processes can share a key.
 #[plumbline_macros::boxed]
-pub async fn lock(
-    deps: &Deps,
-    ctx: &Ctx,
-    workspace_id: WorkspaceId,
-    reason: &str,
-) -> Result<(), StateAccessError> {
+pub async fn lock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId, reason: &str) -> Result<(), StateError> {
     locks::acquire(deps, &StateActor::Person(ctx), workspace_id, &lock_info(ctx, reason)?, false).await
 }
 
 /// Releases the caller's lock, after finalizing the states that were uploaded under it. If one of those is
 /// quarantined, the lock stays and the result is `false`.
 #[plumbline_macros::boxed]
-pub async fn unlock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<bool, StateAccessError> {
+pub async fn unlock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<bool, StateError> {
     let (row, own) = (find_lockable(deps, ctx, workspace_id).await?, lock_info(ctx, "")?);
     match &row.lock {
-        None => return Err(StateError::NotLocked.into()),
+        None => return Err(StateError::NotLocked),
         Some(held) if held.id != own.id() => {
-            return Err(StateError::Locked { holder: held.info.clone() }.into());
+            return Err(StateError::Locked { holder: held.info.clone() });
         }
         Some(_) => {}
     }
@@ -45,16 +40,10 @@ pub async fn unlock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result
 /// Removes anyone's lock, which only an admin may do. The lock of the caller's own key is released by [`unlock`]: the
 /// client has no other command for a lock that an interrupted process left.
 #[plumbline_macros::boxed]
-pub async fn force_unlock(
-    deps: &Deps,
-    ctx: &Ctx,
-    workspace_id: WorkspaceId,
-) -> Result<bool, StateAccessError> {
+pub async fn force_unlock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<bool, StateError> {
     let (row, own) = (find_lockable(deps, ctx, workspace_id).await?, lock_id(ctx)?);
     match &row.lock {
-        None => {
-            Err(row.workspace_lock.clone().map_or(StateError::NotLocked, StateError::WorkspaceLocked).into())
-        }
+        None => Err(row.workspace_lock.clone().map_or(StateError::NotLocked, StateError::WorkspaceLocked)),
         Some(held) if held.id == own => unlock(deps, ctx, workspace_id).await,
         Some(_) => locks::force_unlock(deps, &StateActor::Person(ctx), workspace_id).await.map(|()| true),
     }
@@ -68,7 +57,7 @@ pub async fn refuse_forced(
     ctx: &Ctx,
     workspace_id: WorkspaceId,
     new: &AnnouncedState<'_>,
-) -> Result<bool, StateAccessError> {
+) -> Result<bool, StateError> {
     let (row, own) = (find_lockable(deps, ctx, workspace_id).await?, lock_id(ctx)?);
     let verdict =
         judge_succession(row.head.as_ref(), row.accept_next_lineage, new.lineage, new.serial, |head| {
@@ -87,11 +76,7 @@ pub(super) fn lock_id(ctx: &Ctx) -> Result<String, StateError> {
     Ok(format!("tfe-{}", ctx.actor.api_key_id().map_or(user.0, |key| key.0)))
 }
 
-async fn find_lockable(
-    deps: &Deps,
-    ctx: &Ctx,
-    workspace_id: WorkspaceId,
-) -> Result<StateRow, StateAccessError> {
+async fn find_lockable(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<StateRow, StateError> {
     ctx.require(Permission::WriteState)?;
     let row = find_row(&deps.db.conn().await?, ctx.scope.unit(), workspace_id).await?;
     require_managed(&row)?;

@@ -15,9 +15,7 @@ use crate::state_backend::tfstates::service::sharing::{find_shared, shared_state
 use crate::state_backend::tfstates::service::{
     StateBody, find_row, read_shared, require_managed, version_outputs, versions,
 };
-use crate::state_backend::tfstates::{
-    StateAccessError, StateError, StateOutput, StateVersionView, Unreadable, Withheld,
-};
+use crate::state_backend::tfstates::{StateError, StateOutput, StateVersionView, Unreadable, Withheld};
 
 /// `None` only if the workspace has no state and could store one: clients then plan from an empty state.
 #[plumbline_macros::boxed]
@@ -25,15 +23,15 @@ pub async fn current_version(
     deps: &Deps,
     ctx: &Ctx,
     workspace_id: WorkspaceId,
-) -> Result<Option<StateVersionView>, StateAccessError> {
+) -> Result<Option<StateVersionView>, StateError> {
     ctx.require(Permission::Read)?;
     let row = find_row(&deps.db.conn().await?, ctx.scope.unit(), workspace_id).await?;
     require_managed(&row)?;
-    let Some(head) = &row.head else { return Ok(require_home(deps, &row).await.map(|()| None)?) };
+    let Some(head) = &row.head else { return require_home(deps, &row).await.map(|()| None) };
     match versions::get(deps, ctx, head.version_id).await {
         Ok(version) => Ok(Some(version.view)),
-        Err(StateError::NotFound(_)) => Err(StateError::HeadMoved.into()),
-        Err(error) => Err(error.into()),
+        Err(StateError::NotFound(_)) => Err(StateError::HeadMoved),
+        Err(error) => Err(error),
     }
 }
 

@@ -14,7 +14,7 @@ use crate::state_backend::tfstates::service::uploads::{NO_GENERATION, commit_upl
 use crate::state_backend::tfstates::service::writes::write_inline;
 use crate::state_backend::tfstates::service::{InlineWrite, StateActor, key_of, lock_row};
 use crate::state_backend::tfstates::store::{self, NewStaged, StagedRow, StateRow};
-use crate::state_backend::tfstates::{SERIAL_MAX, StateAccessError, StateError, StateVersionView};
+use crate::state_backend::tfstates::{SERIAL_MAX, StateError, StateVersionView};
 
 /// States that one unlock finalizes. A client leaves at most one.
 const UNSETTLED_MAX: i64 = 20;
@@ -59,17 +59,15 @@ pub async fn write(
     workspace_id: WorkspaceId,
     md5: &str,
     encoded: &str,
-) -> Result<Written, StateAccessError> {
+) -> Result<Written, StateError> {
     let md5 = parse_md5(md5)?;
     let body = STANDARD.decode(encoded).map_err(|_| StateError::Invalid("state must be base64"))?;
     let (lock_id, content_md5) = (lock_id(ctx)?, STANDARD.encode(md5));
     let inline = InlineWrite { lock_id: Some(&lock_id), content_md5: Some(&content_md5), body: body.into() };
     match write_inline(deps, &StateActor::Person(ctx), workspace_id, &inline).await {
-        Ok(_) => Ok(version_with(deps, workspace_id, md5).await?),
-        Err(StateAccessError::Other(StateError::Quarantined { .. })) => Ok(Written::Quarantined),
-        Err(StateAccessError::Other(StateError::DigestMismatch)) => {
-            Err(StateError::Invalid(WRONG_MD5).into())
-        }
+        Ok(_) => version_with(deps, workspace_id, md5).await,
+        Err(StateError::Quarantined { .. }) => Ok(Written::Quarantined),
+        Err(StateError::DigestMismatch) => Err(StateError::Invalid(WRONG_MD5)),
         Err(error) => Err(error),
     }
 }
@@ -81,15 +79,15 @@ pub async fn stage(
     ctx: &Ctx,
     workspace_id: WorkspaceId,
     announced: &AnnouncedState<'_>,
-) -> Result<StagedState, StateAccessError> {
+) -> Result<StagedState, StateError> {
     let actor = StateActor::Person(ctx);
     let by = actor.require_write()?;
     let (lock_id, md5) = (lock_id(ctx)?, parse_md5(announced.md5)?);
     if !is_usable(announced.lineage) {
-        return Err(StateError::Invalid("lineage must be 1 to 255 characters").into());
+        return Err(StateError::Invalid("lineage must be 1 to 255 characters"));
     }
     if !(0..=SERIAL_MAX).contains(&announced.serial) {
-        return Err(StateError::Invalid("serial must be from 0 to 2^53 - 1").into());
+        return Err(StateError::Invalid("serial must be from 0 to 2^53 - 1"));
     }
     let (id, age): (StateUploadId, _) = (deps.ids.mint(), deps.limits.upload_url_age);
     let mut conn = deps.db.conn().await?;
@@ -124,11 +122,7 @@ pub async fn stage(
 
 /// Verifies and commits a state that the caller has staged. Can be repeated. `None` if they staged none with this ID.
 #[plumbline_macros::boxed]
-pub async fn finalize(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: StateUploadId,
-) -> Result<Option<Written>, StateAccessError> {
+pub async fn finalize(deps: &Deps, ctx: &Ctx, id: StateUploadId) -> Result<Option<Written>, StateError> {
     let staged = store::find_staged(&deps.db.conn().await?, ctx.scope.unit(), id).await?;
     match staged.filter(|staged| lock_id(ctx).is_ok_and(|own| own == staged.lock_id)) {
         Some(staged) => commit(deps, ctx, &staged).await.map(Some),
@@ -150,31 +144,29 @@ pub(super) async fn finalize_unsettled(
     deps: &Deps,
     ctx: &Ctx,
     row: &StateRow,
-) -> Result<Vec<Written>, StateAccessError> {
+) -> Result<Vec<Written>, StateError> {
     let own = lock_id(ctx)?;
     let unsettled = store::list_unsettled_staged(&deps.db.conn().await?, row, &own, UNSETTLED_MAX).await?;
     let mut written = Vec::new();
     for staged in &unsettled {
         match commit(deps, ctx, staged).await {
             Ok(one) => written.push(one),
-            Err(StateAccessError::Other(StateError::UploadMissing)) => {}
+            Err(StateError::UploadMissing) => {}
             Err(error) => return Err(error),
         }
     }
     Ok(written)
 }
 
-async fn commit(deps: &Deps, ctx: &Ctx, staged: &StagedRow) -> Result<Written, StateAccessError> {
+async fn commit(deps: &Deps, ctx: &Ctx, staged: &StagedRow) -> Result<Written, StateError> {
     let actor = StateActor::Person(ctx);
     actor.require_write()?;
     // A failure counts only if there is no upload: a concurrent request may have verified and deleted the object.
     let failure = staging::verify(deps, staged).await.err();
     match commit_upload(deps, &actor, staged.workspace_id, staged.id).await {
-        Ok(StateUploadCommit::Accepted) => Ok(version_with(deps, staged.workspace_id, staged.md5).await?),
+        Ok(StateUploadCommit::Accepted) => version_with(deps, staged.workspace_id, staged.md5).await,
         Ok(StateUploadCommit::Quarantined) => Ok(Written::Quarantined),
-        Err(StateAccessError::Other(missing @ StateError::NotFound(_))) => {
-            Err(failure.unwrap_or(missing).into())
-        }
+        Err(missing @ StateError::NotFound(_)) => Err(failure.unwrap_or(missing)),
         Err(error) => Err(error),
     }
 }
