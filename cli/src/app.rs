@@ -16,7 +16,7 @@ use crate::session::SessionStore;
 
 /// The wiring of one call of the program.
 #[derive(Debug)]
-pub struct App {
+pub(crate) struct App {
     /// The server.
     pub client: Arc<Client>,
     /// The person or script.
@@ -25,7 +25,7 @@ pub struct App {
 
 impl App {
     /// Finds the server (flag, environment, last sign-in) and its session.
-    pub fn new(global: &GlobalArgs) -> anyhow::Result<Self> {
+    pub(crate) fn new(global: &GlobalArgs) -> anyhow::Result<Self> {
         let store = SessionStore::new(config::directory()?);
         let server = match &global.server {
             Some(server) => server.clone(),
@@ -39,12 +39,12 @@ impl App {
     }
 
     /// The server that is called.
-    pub fn server(&self) -> &Server {
+    pub(crate) fn server(&self) -> &Server {
         self.client.server()
     }
 
     /// Prints an answer: the document itself for scripts, what `render` makes of it for people.
-    pub fn show<T, F>(&self, document: &Document, render: F) -> anyhow::Result<Outcome>
+    pub(crate) fn show<T, F>(&self, document: &Document, render: F) -> anyhow::Result<Outcome>
     where
         T: DeserializeOwned,
         F: FnOnce(&Screen, T) -> anyhow::Result<()>,
@@ -58,7 +58,7 @@ impl App {
     }
 
     /// Prints a page of a list as a table with one row per item, or `empty` if it has no items.
-    pub fn table<T: DeserializeOwned, const N: usize>(
+    pub(crate) fn table<T: DeserializeOwned, const N: usize>(
         &self,
         document: &Document,
         mut table: Table,
@@ -72,7 +72,7 @@ impl App {
     }
 
     /// Prints `text`, or with `--json` the response, which may be empty.
-    pub fn report(&self, document: &Document, text: &str) -> anyhow::Result<Outcome> {
+    pub(crate) fn report(&self, document: &Document, text: &str) -> anyhow::Result<Outcome> {
         if self.screen.json {
             self.screen.document(document)?;
         }
@@ -80,7 +80,7 @@ impl App {
     }
 
     /// Whether the user declined a deletion. Does not prompt if `yes` is set.
-    pub async fn declines_deletion(&self, yes: bool, question: &str) -> anyhow::Result<bool> {
+    pub(crate) async fn declines_deletion(&self, yes: bool, question: &str) -> anyhow::Result<bool> {
         let is_declined = !yes && !confirm(question, "--yes").await?;
         if is_declined {
             self.screen.note("Nothing was deleted.");
@@ -88,7 +88,7 @@ impl App {
         Ok(is_declined)
     }
 
-    /// [`Self::declines_deletion`] for a command that was released without a prompt, so that scripts do not pass `--yes`.
+    /// [`Self::declines_deletion`] that prompts only at a terminal, so that scripts need no `--yes`.
     pub(crate) async fn declines_at_terminal(&self, yes: bool, question: &str) -> anyhow::Result<bool> {
         let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
         let is_script = !has_terminal || self.screen.json || self.screen.quiet;
@@ -96,7 +96,7 @@ impl App {
     }
 
     /// Says what was done where the server answered without a document; scripts get nothing.
-    pub fn say(&self, text: &str) -> anyhow::Result<Outcome> {
+    pub(crate) fn say(&self, text: &str) -> anyhow::Result<Outcome> {
         if !self.screen.json {
             self.screen.print(text)?;
         }

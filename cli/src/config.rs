@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 /// `$PLUMB_CONFIG_DIR`, else `plumb` in the XDG configuration directory, else in `~/.config`.
-pub fn directory() -> anyhow::Result<PathBuf> {
+pub(crate) fn directory() -> anyhow::Result<PathBuf> {
     let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     variable("PLUMB_CONFIG_DIR")
         .or_else(|| variable("XDG_CONFIG_HOME").map(|base| base.join("plumb")))

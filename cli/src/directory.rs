@@ -118,7 +118,7 @@ mod tests {
     #[test]
     fn only_the_subject_of_a_command_is_asked_for() {
         for (line, expected) in [
-            ("state list", Some(Omitted::Workspace)),
+            ("state versions", Some(Omitted::Workspace)),
             ("state push -- saved.tfstate", Some(Omitted::Workspace)),
             ("run destroy --no-wait", Some(Omitted::Workspace)),
             ("reject --comment no", Some(Omitted::Run)),

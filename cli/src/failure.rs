@@ -9,17 +9,17 @@ use crate::output::plain;
 /// The command line asked for something that makes no sense here: exit code 2, as clap's own errors.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct Usage(pub String);
+pub(crate) struct Usage(pub String);
 
 impl Usage {
     /// As an error of a command.
-    pub fn error(text: impl Into<String>) -> anyhow::Error {
+    pub(crate) fn error(text: impl Into<String>) -> anyhow::Error {
         Self(text.into()).into()
     }
 }
 
 /// Prints an error; gives the exit code for it.
-pub fn report(error: &anyhow::Error, no_color: bool) -> ExitCode {
+pub(crate) fn report(error: &anyhow::Error, no_color: bool) -> ExitCode {
     if is_broken_pipe(error) {
         // The reader (head, less) has seen enough.
         return ExitCode::SUCCESS;

@@ -7,7 +7,7 @@ use crate::api::Server;
 /// Flags that every command takes.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Global options")]
-pub struct GlobalArgs {
+pub(crate) struct GlobalArgs {
     /// Server URL (default: the server you last signed in to).
     #[arg(long, global = true, env = "PLUMB_SERVER", value_name = "URL")]
     pub server: Option<Server>,
@@ -28,7 +28,7 @@ pub struct GlobalArgs {
 
 /// The part of a list to show.
 #[derive(Clone, Debug, Args)]
-pub struct PageArgs {
+pub(crate) struct PageArgs {
     /// Maximum number of items per page (default: 50).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub limit: Option<u32>,

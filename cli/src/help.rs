@@ -31,6 +31,7 @@ const ADMINISTRATION: [(&str, &[&str]); 2] = [
             "business-unit",
             "setup",
             "migrate",
+            "changelog",
         ],
     ),
     ("Other commands for installation operators", &["config", "tasks", "fleet", "prices"]),
@@ -72,10 +73,9 @@ mod tests {
     use crate::tree::command;
 
     #[test]
-    fn the_help_lists_every_visible_command_once() {
+    fn the_help_lists_every_command_once() {
         let root = command();
-        let mut all =
-            Vec::from_iter(root.get_subcommands().filter(|one| !one.is_hide_set()).map(Command::get_name));
+        let mut all = Vec::from_iter(root.get_subcommands().map(Command::get_name));
         let mut listed = [&DAILY[..], &["admin"]].concat();
         listed.extend(GROUPS.into_iter().chain(ADMINISTRATION).flat_map(|(_, names)| names.iter().copied()));
         all.sort_unstable();

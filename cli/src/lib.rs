@@ -1,27 +1,25 @@
 //! `plumb`: changes infrastructure through Plumbline from a terminal or a script.
 //!
-//! It speaks only the public HTTP API, and only the calls declared in [`api::routes`]. What it prints to stdout is the
+//! It speaks only the public HTTP API, and only the calls declared in [`ROUTES`]. What it prints to stdout is the
 //! answer (a table, or with `--json` exactly the API's document); everything else, progress included, goes to stderr.
-//! Tokens are never printed.
+//! Tokens are never printed. Apart from [`main`], the public items are for tests.
 
-pub mod api;
-pub mod app;
-pub mod args;
+mod api;
+mod app;
 mod checkout;
-pub mod commands;
-pub mod config;
+mod commands;
+mod config;
 mod directory;
-mod dispatch;
-pub mod failure;
+mod failure;
 mod flags;
 mod help;
 mod input;
-pub mod loopback;
+mod loopback;
 mod names;
-pub mod outcome;
-pub mod output;
+mod outcome;
+mod output;
 mod references;
-pub mod session;
+mod session;
 mod short_ids;
 mod tree;
 
@@ -32,11 +30,14 @@ use clap::error::ErrorKind;
 use clap::{ArgMatches, FromArgMatches as _};
 
 use crate::api::ApiError;
+pub use crate::api::routes::{Method, TABLE as ROUTES};
+pub use crate::api::views::{Invite, StateOutput};
 use crate::app::App;
 use crate::directory::Omitted;
 use crate::flags::GlobalArgs;
 use crate::outcome::Outcome;
 use crate::references::References;
+pub use crate::session::Session;
 use crate::tree::Plumb;
 pub use crate::tree::{command, parse};
 

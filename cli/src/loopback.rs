@@ -23,7 +23,7 @@ const PATH: &str = "/callback";
 
 /// What the server says.
 #[derive(Debug)]
-pub enum Answer {
+pub(crate) enum Answer {
     /// It believes the person; the code is good for tokens, once.
     Code(SecretText),
     /// It does not, and why: the last part of a problem's name.
@@ -32,7 +32,7 @@ pub enum Answer {
 
 /// A sign-in that waits for the browser.
 #[derive(Debug)]
-pub struct Loopback {
+pub(crate) struct Loopback {
     listener: TcpListener,
     port: u16,
     secret: SecretText,
@@ -42,7 +42,7 @@ pub struct Loopback {
 
 impl Loopback {
     /// Listens, on a port that the system picks.
-    pub async fn listen() -> anyhow::Result<Self> {
+    pub(crate) async fn listen() -> anyhow::Result<Self> {
         let listener =
             TcpListener::bind("127.0.0.1:0").await.context("cannot open a local port for the sign-in")?;
         let port = listener.local_addr()?.port();
@@ -52,17 +52,17 @@ impl Loopback {
     }
 
     /// What says to the server where the answer goes, and whose it is.
-    pub fn parameters(&self) -> [(&'static str, String); 2] {
+    pub(crate) fn parameters(&self) -> [(&'static str, String); 2] {
         [("cli_port", self.port.to_string()), ("cli_nonce", self.digest.clone())]
     }
 
     /// Proves that the code was made for this process.
-    pub fn secret(&self) -> &SecretText {
+    pub(crate) fn secret(&self) -> &SecretText {
         &self.secret
     }
 
     /// Waits for the answer. Others may call in between, several at once: browsers open connections before they need them.
-    pub async fn answer(&self) -> anyhow::Result<Answer> {
+    pub(crate) async fn answer(&self) -> anyhow::Result<Answer> {
         let (found, mut answers) = mpsc::channel(1);
         loop {
             tokio::select! {

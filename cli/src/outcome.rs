@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 /// How a command ended without an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub(crate) enum Outcome {
     /// What was asked for is done: exit code 0.
     Done,
     /// The command worked, and what it looked at failed (a run, a task, an audit chain): exit code 1.
@@ -21,12 +21,12 @@ pub enum Outcome {
 
 impl Outcome {
     /// `Done` if a check passed, otherwise `Failed`.
-    pub fn of(is_ok: bool) -> Self {
+    pub(crate) fn of(is_ok: bool) -> Self {
         if is_ok { Self::Done } else { Self::Failed }
     }
 
     /// The process's exit code. 2 is usage, and belongs to [`crate::failure::Usage`].
-    pub fn exit_code(self) -> ExitCode {
+    pub(crate) fn exit_code(self) -> ExitCode {
         ExitCode::from(match self {
             Self::Done => 0,
             Self::Failed => 1,

@@ -64,16 +64,14 @@ impl Target {
             }
             (["output"], "version") => Self::StateVersion { has_default: true },
             (["api-key", _], "id") => Self::Listed(&lookups::API_KEYS),
-            (["auto-apply", "revoke-notice"], "id") => Self::Listed(&lookups::ACCEPTED_NOTICES),
             (["changelog", _], "id") => Self::Listed(&lookups::CHANGELOG),
             (["ci-trust", _], "id") => Self::Listed(&lookups::TRUST_RULES),
             (["exception", _], "id") => Self::Listed(&lookups::EXCEPTIONS),
-            ([.., "grant", _], "id") => Self::Listed(&lookups::GRANTS),
+            (["access", "grant", _], "id") => Self::Listed(&lookups::GRANTS),
             (["inventory", "ignore", _], "rule") => Self::Listed(&lookups::IGNORE_RULES),
             (["schedule", _], "id") => Self::Listed(&lookups::SCHEDULES),
             (["session", _], "session") => Self::Listed(&lookups::SESSIONS),
             (["upgrade", _], "id") => Self::Listed(&lookups::REHEARSALS),
-            (["waiver", _], "id") => Self::Listed(&lookups::WAIVERS),
             _ => return None,
         })
     }
@@ -175,7 +173,7 @@ async fn find(app: &App, target: Target, text: &str, matches: &ArgMatches) -> an
     Ok(found.map_err(as_usage)?.parse()?)
 }
 
-/// Text that is no ID has always been a usage error.
+/// A reference without exactly one match is a usage error.
 fn as_usage(error: anyhow::Error) -> anyhow::Error {
     if error.is::<ApiError>() { error } else { Usage::error(format!("{error:#}")) }
 }

@@ -37,18 +37,18 @@ impl std::fmt::Debug for Session {
 
 /// The sessions of this person on this machine.
 #[derive(Clone, Debug)]
-pub struct SessionStore {
+pub(crate) struct SessionStore {
     directory: PathBuf,
 }
 
 impl SessionStore {
     /// The store in a configuration directory, which need not exist yet.
-    pub fn new(directory: PathBuf) -> Self {
+    pub(crate) fn new(directory: PathBuf) -> Self {
         Self { directory }
     }
 
     /// The session at a server.
-    pub fn find(&self, server: &Server) -> anyhow::Result<Option<Session>> {
+    pub(crate) fn find(&self, server: &Server) -> anyhow::Result<Option<Session>> {
         let path = self.path(server, "json");
         let Some(text) = read(&path)? else { return Ok(None) };
         let session = serde_json::from_str(&text).with_context(|| {
@@ -58,24 +58,24 @@ impl SessionStore {
     }
 
     /// The API key that is kept for a server instead of a session.
-    pub fn find_key(&self, server: &Server) -> anyhow::Result<Option<String>> {
+    pub(crate) fn find_key(&self, server: &Server) -> anyhow::Result<Option<String>> {
         Ok(read(&self.path(server, "key"))?.map(|text| text.trim().to_owned()))
     }
 
     /// Stores the session at a server. A key that was kept there is forgotten.
-    pub fn save(&self, server: &Server, session: &Session) -> anyhow::Result<()> {
+    pub(crate) fn save(&self, server: &Server, session: &Session) -> anyhow::Result<()> {
         self.replace(&self.path(server, "json"), &serde_json::to_vec(session)?)?;
         self.forget(server, "key").map(drop)
     }
 
     /// Stores an API key instead of a session.
-    pub fn save_key(&self, server: &Server, key: &str) -> anyhow::Result<()> {
+    pub(crate) fn save_key(&self, server: &Server, key: &str) -> anyhow::Result<()> {
         self.replace(&self.path(server, "key"), key.as_bytes())?;
         self.forget(server, "json").map(drop)
     }
 
     /// Forgets what is kept for a server. `false`: there was nothing.
-    pub fn remove(&self, server: &Server) -> anyhow::Result<bool> {
+    pub(crate) fn remove(&self, server: &Server) -> anyhow::Result<bool> {
         Ok(self.forget(server, "json")? | self.forget(server, "key")?)
     }
 
@@ -89,18 +89,18 @@ impl SessionStore {
     }
 
     /// The server that was signed in to last: the default of later calls.
-    pub fn current(&self) -> anyhow::Result<Option<Server>> {
+    pub(crate) fn current(&self) -> anyhow::Result<Option<Server>> {
         let Some(text) = read(&self.directory.join("server"))? else { return Ok(None) };
         Ok(text.trim().parse().ok())
     }
 
     /// Makes a server the default.
-    pub fn set_current(&self, server: &Server) -> anyhow::Result<()> {
+    pub(crate) fn set_current(&self, server: &Server) -> anyhow::Result<()> {
         self.replace(&self.directory.join("server"), format!("{server}\n").as_bytes())
     }
 
     /// Waits until no other process renews the session at this server; freed when dropped.
-    pub async fn lock(&self, server: &Server) -> anyhow::Result<File> {
+    pub(crate) async fn lock(&self, server: &Server) -> anyhow::Result<File> {
         self.ensure_directory()?;
         let path = self.path(server, "lock");
         let locked = tokio::task::spawn_blocking(move || {

@@ -102,7 +102,7 @@ terraform_demo() {
 
   step "A push starts a run; a policy blocks the accidental replacement"
   run integration set opa mode=enforce
-  run repo connect "$(<"$examples/url")/example.git" --forge none
+  run repo connect "$(<"$examples/url")/example.git" --git-host none
   sed -i 's/port = 8000 }/port = 8080 }\n  worker = { replicas = 1, port = 9100 }/' "$work/environments/dev/services.auto.tfvars"
   git -C "$work" -c user.name=demo -c user.email=demo@localhost commit -qam "Add a worker and move web to port 8080"
   say '$ git push origin main'
@@ -122,7 +122,7 @@ terraform_demo() {
   expect '"replace":1,'
 
   step "State history"
-  run state list example
+  run state versions example
   expect_count 2 '"serial":'
   run state diff "$(field id)"
   expect '"added":[^:]*worker\\"\].terraform_data.replica\[0\]' '"changed":.*web\\"\].terraform_data.address'

@@ -167,7 +167,7 @@ import_repository() {
 connect_repository() {
   step "Connect the repository; only a correctly signed webhook is accepted"
   query integration set webhook --secret-file "secret=$scratch/webhook-secret"
-  query repo connect "$SMOKE_CLONE_URL" --forge none --workspace "$name"
+  query repo connect "$SMOKE_CLONE_URL" --git-host none --workspace "$name"
   deliver 401 "$scratch/token"
   # After a delivery, polling slows to every 10 minutes, so it does not compete with the next ones.
   announce no_run

@@ -22,7 +22,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// A call under construction.
 #[derive(Clone, Debug)]
 #[must_use = "a call does nothing until it is sent"]
-pub struct Call<'c> {
+pub(crate) struct Call<'c> {
     pub(super) client: &'c Client,
     method: Method,
     path: String,
@@ -58,7 +58,7 @@ impl<'c> Call<'c> {
     }
 
     /// A query parameter; `None` leaves it out.
-    pub fn query(mut self, name: &'static str, value: Option<impl ToString>) -> Self {
+    pub(crate) fn query(mut self, name: &'static str, value: Option<impl ToString>) -> Self {
         self.query.extend(value.map(|value| (name, value.to_string())));
         self
     }
@@ -68,30 +68,30 @@ impl<'c> Call<'c> {
     }
 
     /// Requests one page of a list.
-    pub fn page(self, page: &PageArgs) -> Self {
+    pub(crate) fn page(self, page: &PageArgs) -> Self {
         self.query("limit", page.limit).query("cursor", page.cursor.as_ref())
     }
 
     /// The JSON body.
-    pub fn body(mut self, body: Value) -> Self {
+    pub(crate) fn body(mut self, body: Value) -> Self {
         self.body = Some(body);
         self
     }
 
     /// A JSON body without its `null` fields; see [`given`].
-    pub fn fields(self, fields: Value) -> Self {
+    pub(crate) fn fields(self, fields: Value) -> Self {
         self.body(given(fields).into())
     }
 
     /// Says that the call creates something: the server answers the same key once, so the call may be repeated.
     /// Without a key of the person's own a fresh one is made.
-    pub fn creates(mut self, key: Option<String>) -> Self {
+    pub(crate) fn creates(mut self, key: Option<String>) -> Self {
         self.idempotency_key = Some(key.unwrap_or_else(|| Uuid::new_v4().to_string()));
         self
     }
 
     /// Edits only the version of the thing that this document is.
-    pub fn if_match(mut self, document: &Document) -> Self {
+    pub(crate) fn if_match(mut self, document: &Document) -> Self {
         self.etag = document.etag().map(str::to_owned);
         self
     }
@@ -101,7 +101,7 @@ impl<'c> Call<'c> {
     }
 
     /// Acts in this business unit instead of the one that the global option names.
-    pub fn in_unit(mut self, slug: &str) -> Self {
+    pub(crate) fn in_unit(mut self, slug: &str) -> Self {
         self.business_unit = Some(slug.to_owned());
         self
     }
@@ -118,7 +118,7 @@ impl<'c> Call<'c> {
     }
 
     /// Sends it and reads the answer.
-    pub async fn send(self) -> anyhow::Result<Document> {
+    pub(crate) async fn send(self) -> anyhow::Result<Document> {
         let response = self.open().await?;
         if response.status().is_redirection() {
             let server = self.client.server.to_string();
@@ -142,12 +142,15 @@ impl<'c> Call<'c> {
     }
 
     /// The first matching item of a list. Later pages are not requested.
-    pub async fn find<T: DeserializeOwned>(self, is_match: impl Fn(&T) -> bool) -> anyhow::Result<Option<T>> {
+    pub(crate) async fn find<T: DeserializeOwned>(
+        self,
+        is_match: impl Fn(&T) -> bool,
+    ) -> anyhow::Result<Option<T>> {
         Ok(self.read_until(&is_match).await?.into_iter().find(is_match))
     }
 
     /// The items of every page of a list.
-    pub async fn all<T: DeserializeOwned>(self) -> anyhow::Result<Vec<T>> {
+    pub(crate) async fn all<T: DeserializeOwned>(self) -> anyhow::Result<Vec<T>> {
         self.read_until(|_| false).await
     }
 
@@ -282,7 +285,7 @@ impl<'c> Call<'c> {
 
 /// The fields of a JSON object that are not `null`. An option that the user did not pass must be omitted: `null` clears
 /// a value in an update, and an older server rejects fields that it does not know.
-pub fn given(fields: Value) -> Map<String, Value> {
+pub(crate) fn given(fields: Value) -> Map<String, Value> {
     let Value::Object(fields) = fields else { return Map::new() };
     fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
 }

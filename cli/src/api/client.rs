@@ -17,7 +17,7 @@ pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A client of one server.
-pub struct Client {
+pub(crate) struct Client {
     pub(super) http: reqwest::Client,
     pub(super) server: Server,
     pub(super) business_unit: Option<String>,
@@ -46,7 +46,7 @@ struct TokenPair {
 
 impl Client {
     /// A client with the session stored for this server, if there is one.
-    pub fn new(
+    pub(crate) fn new(
         server: Server,
         business_unit: Option<String>,
         store: SessionStore,
@@ -72,22 +72,22 @@ impl Client {
     }
 
     /// The server.
-    pub fn server(&self) -> &Server {
+    pub(crate) fn server(&self) -> &Server {
         &self.server
     }
 
     /// Begins a declared call.
-    pub fn call<const N: usize>(&self, route: Route<N>, values: [&str; N]) -> Call<'_> {
+    pub(crate) fn call<const N: usize>(&self, route: Route<N>, values: [&str; N]) -> Call<'_> {
         Call::new(self, route.method(), route.path(values))
     }
 
     /// Begins a declared call that needs no session.
-    pub fn anonymous_call<const N: usize>(&self, route: Route<N>, values: [&str; N]) -> Call<'_> {
+    pub(crate) fn anonymous_call<const N: usize>(&self, route: Route<N>, values: [&str; N]) -> Call<'_> {
         self.call(route, values).anonymous()
     }
 
     /// Signs in and stores the session.
-    pub async fn sign_in(&self, email: &str, password: &str) -> anyhow::Result<()> {
+    pub(crate) async fn sign_in(&self, email: &str, password: &str) -> anyhow::Result<()> {
         let body = json!({ "email": email, "password": password });
         let answer = self.call(routes::SIGN_IN, []).anonymous().body(body).send().await?;
         self.keep(&answer, email)?;
@@ -95,7 +95,7 @@ impl Client {
     }
 
     /// Trades the one-time code that a browser brought, and stores the session. Whose it is is not known yet.
-    pub async fn sign_in_with_code(&self, code: &str, secret: &str) -> anyhow::Result<()> {
+    pub(crate) async fn sign_in_with_code(&self, code: &str, secret: &str) -> anyhow::Result<()> {
         let body = json!({ "code": code, "cli_secret": secret });
         let answer = self.call(routes::TRADE_CODE, []).anonymous().body(body).send().await?;
         self.keep(&answer, "")?;
@@ -103,7 +103,7 @@ impl Client {
     }
 
     /// Writes into the stored session whose it is.
-    pub fn name_session(&self, email: &str) -> anyhow::Result<()> {
+    pub(crate) fn name_session(&self, email: &str) -> anyhow::Result<()> {
         let mut session = guard(&self.session);
         match session.as_mut() {
             Some(session) if session.email != email => {
@@ -115,7 +115,7 @@ impl Client {
     }
 
     /// Stores a key that the server accepts, instead of a session.
-    pub async fn sign_in_with_key(&self, key: &str) -> anyhow::Result<()> {
+    pub(crate) async fn sign_in_with_key(&self, key: &str) -> anyhow::Result<()> {
         *guard(&self.session) = None;
         *guard(&self.api_key) = Some(key.to_owned());
         // The least that any key may do.
@@ -125,14 +125,14 @@ impl Client {
     }
 
     /// Sets the password of whoever was invited.
-    pub async fn accept_invite(&self, token: &str, password: &str) -> anyhow::Result<()> {
+    pub(crate) async fn accept_invite(&self, token: &str, password: &str) -> anyhow::Result<()> {
         let body = json!({ "token": token, "password": password });
         self.call(routes::ACCEPT_INVITE, []).anonymous().body(body).send().await?;
         Ok(())
     }
 
     /// Forgets the session here, and ends it, or all of them, at the server. `false`: there was none.
-    pub async fn sign_out(&self, everywhere: bool) -> anyhow::Result<bool> {
+    pub(crate) async fn sign_out(&self, everywhere: bool) -> anyhow::Result<bool> {
         if guard(&self.session).is_none() {
             // A key is not ended by the machine that forgets it: others may use it.
             return self.store.remove(&self.server);
@@ -149,12 +149,12 @@ impl Client {
     }
 
     /// The unit that calls are made for, if one was named.
-    pub fn business_unit(&self) -> Option<&str> {
+    pub(crate) fn business_unit(&self) -> Option<&str> {
         self.business_unit.as_deref()
     }
 
     /// The caller's business unit, if they can act in exactly one. Archived units do not count.
-    pub async fn only_business_unit(&self) -> anyhow::Result<Option<super::views::BusinessUnit>> {
+    pub(crate) async fn only_business_unit(&self) -> anyhow::Result<Option<super::views::BusinessUnit>> {
         let mut page: super::Page<_> = self.call(routes::LIST_BUSINESS_UNITS, []).send().await?.read()?;
         Ok(page.items.pop().filter(|_| page.items.is_empty() && page.next_cursor.is_none()))
     }
@@ -178,7 +178,7 @@ impl Client {
     }
 
     /// What is sent as the proof of who calls. Never printed unless the person asks for it.
-    pub fn credential(&self) -> anyhow::Result<String> {
+    pub(crate) fn credential(&self) -> anyhow::Result<String> {
         Ok(self.access_token()?)
     }
 

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 
 /// One JSON document as the server wrote it; empty for an answer without a body.
 #[derive(Clone, Debug)]
-pub struct Document {
+pub(crate) struct Document {
     text: String,
     etag: Option<String>,
 }
@@ -22,17 +22,17 @@ impl Document {
     }
 
     /// Names the version that this is, for an edit of it.
-    pub fn etag(&self) -> Option<&str> {
+    pub(crate) fn etag(&self) -> Option<&str> {
         self.etag.as_deref()
     }
 
     /// What `--json` prints.
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         self.text.trim_end()
     }
 
     /// Reads what people are shown from it. Fields that the view does not know are ignored.
-    pub fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
+    pub(crate) fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
         serde_json::from_str(&self.text).context(
             "cannot parse the server's response; check that `plumb --version` matches the server's version",
         )
@@ -41,7 +41,7 @@ impl Document {
 
 /// One page of a list.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Page<T> {
+pub(crate) struct Page<T> {
     /// The rows. The drift summary calls them `by_workspace`.
     #[serde(alias = "by_workspace")]
     pub items: Vec<T>,

@@ -14,7 +14,7 @@ use super::problem::ApiError;
 impl Call<'_> {
     /// Sends the call and follows one 307 to the object store. The store gets neither the token nor the business unit:
     /// the address itself is the permission.
-    pub async fn download(self) -> anyhow::Result<Response> {
+    pub(crate) async fn download(self) -> anyhow::Result<Response> {
         let response = self.open().await?;
         if response.status().is_success() {
             return Ok(response);
@@ -40,7 +40,7 @@ impl Call<'_> {
 }
 
 /// Writes an answer's bytes to a file, or to stdout for `-`. A file appears only when it is complete.
-pub async fn save(response: Response, target: &Path) -> anyhow::Result<u64> {
+pub(crate) async fn save(response: Response, target: &Path) -> anyhow::Result<u64> {
     if target == Path::new("-") {
         return copy(response, &mut tokio::io::stdout()).await;
     }

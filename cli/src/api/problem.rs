@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 /// A problem document (RFC 9457).
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Problem {
+pub(crate) struct Problem {
     /// `urn:plumbline:problem:<slug>`.
     #[serde(default, rename = "type")]
     pub kind: String,
@@ -27,7 +27,7 @@ pub struct Problem {
 
 impl Problem {
     /// The last part of its type.
-    pub fn slug(&self) -> &str {
+    pub(crate) fn slug(&self) -> &str {
         self.kind.rsplit(':').next().unwrap_or_default()
     }
 
@@ -97,7 +97,7 @@ impl Problem {
 
 /// Why a call gave no answer to work with.
 #[derive(Debug, thiserror::Error)]
-pub enum ApiError {
+pub(crate) enum ApiError {
     /// The server refused.
     #[error("{}", .0.sentence())]
     Problem(Box<Problem>),
@@ -133,7 +133,7 @@ pub enum ApiError {
 
 impl ApiError {
     /// What to do next; empty if nothing helps.
-    pub fn next_step(&self) -> String {
+    pub(crate) fn next_step(&self) -> String {
         match self {
             Self::Problem(problem) => problem.next_step().into(),
             Self::Unreachable { server, .. } => format!(
@@ -149,7 +149,7 @@ impl ApiError {
     }
 
     /// Facts of a problem document that a person can use, as `name: value`.
-    pub fn facts(&self) -> Vec<String> {
+    pub(crate) fn facts(&self) -> Vec<String> {
         let Self::Problem(problem) = self else { return Vec::new() };
         problem
             .facts

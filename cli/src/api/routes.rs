@@ -35,7 +35,7 @@ impl Method {
 
 /// One declared call, whose path takes `N` values.
 #[derive(Clone, Copy, Debug)]
-pub struct Route<const N: usize> {
+pub(crate) struct Route<const N: usize> {
     method: Method,
     template: &'static str,
 }
@@ -47,12 +47,12 @@ impl<const N: usize> Route<N> {
     }
 
     /// Its method.
-    pub fn method(&self) -> Method {
+    pub(crate) fn method(&self) -> Method {
         self.method
     }
 
     /// The path with its values filled in, each as one percent-encoded segment.
-    pub fn path(&self, values: [&str; N]) -> String {
+    pub(crate) fn path(&self, values: [&str; N]) -> String {
         let mut values = values.into_iter();
         let segments: Vec<String> = self
             .template
@@ -83,10 +83,7 @@ const fn placeholders(template: &str) -> usize {
 
 macro_rules! routes {
     ($($name:ident: $count:literal = $method:ident $path:literal;)*) => {
-        $(
-            #[doc = concat!("`", $path, "`")]
-            pub const $name: Route<$count> = Route::new(Method::$method, $path);
-        )*
+        $(pub(crate) const $name: Route<$count> = Route::new(Method::$method, $path);)*
 
         /// Every declared call, for the contract test.
         pub const TABLE: &[(Method, &str)] = &[$((Method::$method, $path)),*];
@@ -279,7 +276,6 @@ routes! {
     LIST_RULES: 0 = Get "/api/v1/rules";
     GET_WORKSPACE_RULES: 1 = Get "/api/v1/workspaces/{id}/rules";
     LIST_EXCEPTIONS: 0 = Get "/api/v1/exceptions";
-    LIST_WAIVERS: 0 = Get "/api/v1/gate-waivers";
     CREATE_WAIVER: 0 = Post "/api/v1/gate-waivers";
     END_WAIVER: 1 = Delete "/api/v1/gate-waivers/{id}";
     LIST_BASELINE: 1 = Get "/api/v1/workspaces/{id}/baseline";
@@ -297,7 +293,6 @@ routes! {
     GET_APPROVAL_RULE: 1 = Get "/api/v1/approval-rules/{id}";
     UPDATE_APPROVAL_RULE: 1 = Patch "/api/v1/approval-rules/{id}";
     DELETE_APPROVAL_RULE: 1 = Delete "/api/v1/approval-rules/{id}";
-    LIST_ACCEPTED_NOTICES: 0 = Get "/api/v1/accepted-notices";
     ACCEPT_NOTICES: 0 = Post "/api/v1/accepted-notices";
     REVOKE_ACCEPTED_NOTICE: 1 = Delete "/api/v1/accepted-notices/{id}";
     LIST_AUTO_APPLY_RULES: 0 = Get "/api/v1/auto-apply-rules";

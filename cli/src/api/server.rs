@@ -7,36 +7,36 @@ use url::{Host, Url};
 
 /// Scheme, host, port and an optional path below which the API lives; no trailing slash.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Server(Url);
+pub(crate) struct Server(Url);
 
 impl Server {
     /// The full address of an API path such as `/api/v1/me`.
-    pub fn url(&self, path: &str) -> Result<Url, url::ParseError> {
+    pub(crate) fn url(&self, path: &str) -> Result<Url, url::ParseError> {
         Url::parse(&format!("{self}{path}"))
     }
 
     /// A run's page in the console.
-    pub fn run_link(&self, id: &str) -> String {
+    pub(crate) fn run_link(&self, id: &str) -> String {
         links::run(self.0.as_str(), id)
     }
 
     /// A workspace's page in the console.
-    pub fn workspace_link(&self, id: &str) -> String {
+    pub(crate) fn workspace_link(&self, id: &str) -> String {
         links::workspace(self.0.as_str(), id)
     }
 
     /// Whether the server is on this machine.
-    pub fn is_loopback(&self) -> bool {
+    pub(crate) fn is_loopback(&self) -> bool {
         is_loopback(&self.0)
     }
 
     /// Whether what is sent can be read on the way.
-    pub fn is_readable_on_the_way(&self) -> bool {
+    pub(crate) fn is_readable_on_the_way(&self) -> bool {
         self.0.scheme() == "http" && !self.is_loopback()
     }
 
     /// Whether an answer of this server may send the caller there: never from TLS to plain text over a network.
-    pub fn may_redirect_to(&self, target: &Url) -> bool {
+    pub(crate) fn may_redirect_to(&self, target: &Url) -> bool {
         match target.scheme() {
             "https" => true,
             "http" => self.0.scheme() == "http" || is_loopback(target),

@@ -18,19 +18,19 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// The way to the state of one workspace. Its tokens are renewed as they run out: an apply may take hours.
 #[derive(Debug)]
-pub struct StateUpstream {
+pub(crate) struct StateUpstream {
     client: Arc<Client>,
     path: String,
 }
 
 impl StateUpstream {
     /// To the workspace of this id.
-    pub fn new(client: Arc<Client>, workspace_id: &str) -> Self {
+    pub(crate) fn new(client: Arc<Client>, workspace_id: &str) -> Self {
         Self { client, path: state_path(workspace_id) }
     }
 
     /// The state's address.
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         format!("{}{}", self.client.server, self.path)
     }
 

@@ -12,27 +12,29 @@ use chrono::{DateTime, Utc};
 use serde::Deserialize;
 use serde_json::Value;
 
-pub use administration::{
+pub use administration::Invite;
+pub(crate) use administration::{
     ApiKey, AuthConfig, BusinessUnit, CiTrustRule, ConfigChange, GitCredential, GitCredentialTest,
-    GitCredentialUsage, Hold, InstallationStatus, Invite, IssuerKey, JwtSecret, MaskedSecret, Me, Membership,
+    GitCredentialUsage, Hold, InstallationStatus, IssuerKey, JwtSecret, MaskedSecret, Me, Membership,
     MintedApiKey, RestoreFinding, RestoreProgress, RotatedIssuerKey, Session, Tunable, User, UsingWorkspace,
 };
-pub use git::{
+pub(crate) use git::{
     ChangelogEntry, ConnectedRepository, Delivery, ForgeIdentity, ForgeLinkCode, PullRequest,
     PullRequestWorkspace, Repository, SyncResult, WorkspaceGit,
 };
-pub use plumbline_core::delivery::runs::{CarryOver, Waiting};
-pub use plumbline_core::formats::plans::AttributeChange;
-pub use policies::{Policy, PolicyTest, PolicyVerification};
-pub use states::{
-    LockWaiter, QuarantinedState, Resource, StateConsumer, StateConsumers, StateDiff, StateLock, StateOutput,
+pub(crate) use plumbline_core::delivery::runs::{CarryOver, Waiting};
+pub(crate) use plumbline_core::formats::plans::AttributeChange;
+pub(crate) use policies::{Policy, PolicyTest, PolicyVerification};
+pub use states::StateOutput;
+pub(crate) use states::{
+    LockWaiter, QuarantinedState, Resource, StateConsumer, StateConsumers, StateDiff, StateLock,
     StateOutputs, StateVersion,
 };
-pub use variables::{Attachment, Effective, EffectiveVariable, Variable, VariableSet, VariableSource};
+pub(crate) use variables::{Attachment, Effective, EffectiveVariable, Variable, VariableSet, VariableSource};
 
 /// A Terraform directory in one place.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Workspace {
+pub(crate) struct Workspace {
     pub id: String,
     pub name: String,
     #[serde(default)]
@@ -71,7 +73,7 @@ pub struct Workspace {
 
 /// Why a workspace takes no changes.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Blocked {
+pub(crate) struct Blocked {
     pub at: Option<DateTime<Utc>>,
     #[serde(default)]
     pub reason: String,
@@ -80,7 +82,7 @@ pub struct Blocked {
 
 /// Who keeps changes away.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Locked {
+pub(crate) struct Locked {
     pub at: Option<DateTime<Utc>>,
     #[serde(default)]
     pub who: String,
@@ -90,7 +92,7 @@ pub struct Locked {
 
 /// A pass of a command over a workspace.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Run {
+pub(crate) struct Run {
     pub id: String,
     pub workspace_id: String,
     pub workspace_kind: Option<String>,
@@ -125,7 +127,7 @@ pub struct Run {
 
 impl Run {
     /// Whether it stays as it is until a person does something.
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         match self.status.as_str() {
             "applied" | "failed" | "cancelled" | "awaiting_approval" => true,
             "planned" => {
@@ -153,29 +155,29 @@ impl Run {
     }
 
     /// Whether it is a drift check that found nothing, or only tolerated differences.
-    pub fn is_clean_drift_check(&self) -> bool {
+    pub(crate) fn is_clean_drift_check(&self) -> bool {
         self.command == "drift" && self.has_changes == Some(false)
     }
 
     /// The label of a change that was made outside of the workspace's runs.
-    pub fn outside_change(&self) -> &'static str {
+    pub(crate) fn outside_change(&self) -> &'static str {
         if self.is_helm() { "changed outside of Helm" } else { "changed outside of Terraform" }
     }
 
     /// Whether it belongs to a Helm workspace.
-    pub fn is_helm(&self) -> bool {
+    pub(crate) fn is_helm(&self) -> bool {
         self.workspace_kind.as_deref() == Some("helm")
     }
 
     /// Whether it is the finished plan of a pull request, which can be approved before the merge.
-    pub fn is_pull_request_plan(&self) -> bool {
+    pub(crate) fn is_pull_request_plan(&self) -> bool {
         self.command == "plan" && self.status == "planned" && self.pull_request_id.is_some()
     }
 }
 
 /// Which cloud credentials a phase of a run got, or why not.
 #[derive(Clone, Debug, Deserialize)]
-pub struct RunCredential {
+pub(crate) struct RunCredential {
     #[serde(default)]
     pub phase: String,
     #[serde(default)]
@@ -188,7 +190,7 @@ pub struct RunCredential {
 
 /// What a promotion led to.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Promotion {
+pub(crate) struct Promotion {
     pub promoted_from: String,
     pub promoted_to: String,
     pub workspace_id: String,
@@ -206,7 +208,7 @@ pub struct Promotion {
 /// What a plan would do, in numbers.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct PlanSummary {
+pub(crate) struct PlanSummary {
     pub add: i64,
     pub change: i64,
     pub destroy: i64,
@@ -224,7 +226,7 @@ pub struct PlanSummary {
 
 /// How dangerous a plan is.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Plan {
+pub(crate) struct Plan {
     #[serde(default)]
     pub changes: Vec<RiskCount>,
     #[serde(default)]
@@ -233,14 +235,14 @@ pub struct Plan {
 
 /// How many changes are of one class.
 #[derive(Clone, Debug, Deserialize)]
-pub struct RiskCount {
+pub(crate) struct RiskCount {
     pub risk: String,
     pub changes: i64,
 }
 
 /// What happens to one resource.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PlanChange {
+pub(crate) struct PlanChange {
     pub address: String,
     pub action: String,
     #[serde(default)]
@@ -259,7 +261,7 @@ pub struct PlanChange {
 
 /// One step of a run.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Step {
+pub(crate) struct Step {
     pub position: i64,
     #[serde(default)]
     pub phase: String,
@@ -277,7 +279,7 @@ pub struct Step {
 
 impl Step {
     /// The warnings in its summary.
-    pub fn warnings(&self) -> Vec<String> {
+    pub(crate) fn warnings(&self) -> Vec<String> {
         let warnings = self.summary.as_ref().and_then(|summary| summary["warnings"].as_array());
         warnings.into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
     }
@@ -285,7 +287,7 @@ impl Step {
 
 /// A piece of a step's log.
 #[derive(Clone, Debug, Deserialize)]
-pub struct LogChunk {
+pub(crate) struct LogChunk {
     pub next_offset: i64,
     #[serde(default)]
     pub text: String,
@@ -295,7 +297,7 @@ pub struct LogChunk {
 
 /// Something that a run left behind.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Artifact {
+pub(crate) struct Artifact {
     pub kind: String,
     #[serde(default)]
     pub size_bytes: i64,
@@ -306,7 +308,7 @@ pub struct Artifact {
 
 /// What an apply made and the state does not have.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Unrecorded {
+pub(crate) struct Unrecorded {
     pub items: Vec<UnrecordedResource>,
     #[serde(default)]
     pub truncated: bool,
@@ -315,7 +317,7 @@ pub struct Unrecorded {
 
 /// One of them.
 #[derive(Clone, Debug, Deserialize)]
-pub struct UnrecordedResource {
+pub(crate) struct UnrecordedResource {
     pub address: String,
     pub resource_id: Option<String>,
     pub import_command: Option<String>,
@@ -323,7 +325,7 @@ pub struct UnrecordedResource {
 
 /// A row of the queue.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Task {
+pub(crate) struct Task {
     pub id: String,
     pub kind: String,
     #[serde(default)]
@@ -343,7 +345,7 @@ pub struct Task {
 
 /// A record of something done.
 #[derive(Clone, Debug, Deserialize)]
-pub struct AuditEntry {
+pub(crate) struct AuditEntry {
     pub sequence: i64,
     pub action: String,
     #[serde(default)]
@@ -355,7 +357,7 @@ pub struct AuditEntry {
 
 /// Whether the record is whole.
 #[derive(Clone, Debug, Deserialize)]
-pub struct AuditVerdict {
+pub(crate) struct AuditVerdict {
     pub ok: bool,
     #[serde(default)]
     pub chains: i64,
@@ -368,14 +370,14 @@ pub struct AuditVerdict {
 
 /// Whether signed checkpoints hold.
 #[derive(Clone, Debug, Deserialize)]
-pub struct CheckpointVerdict {
+pub(crate) struct CheckpointVerdict {
     #[serde(default)]
     pub faults: Vec<BrokenCheckpoint>,
 }
 
 /// A checkpoint that does not hold.
 #[derive(Clone, Debug, Deserialize)]
-pub struct BrokenCheckpoint {
+pub(crate) struct BrokenCheckpoint {
     pub sequence: i64,
     #[serde(default)]
     pub reason: String,
@@ -383,7 +385,7 @@ pub struct BrokenCheckpoint {
 
 /// How far sealing everything under another root key is.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Rekey {
+pub(crate) struct Rekey {
     #[serde(default)]
     pub key_id: String,
     pub status: String,
@@ -394,7 +396,7 @@ pub struct Rekey {
 
 /// The same of one column.
 #[derive(Clone, Debug, Deserialize)]
-pub struct RekeyColumn {
+pub(crate) struct RekeyColumn {
     pub table: String,
     pub column: String,
     #[serde(default)]
@@ -408,7 +410,7 @@ pub struct RekeyColumn {
 
 /// Where a chain does not hold.
 #[derive(Clone, Debug, Deserialize)]
-pub struct BrokenLink {
+pub(crate) struct BrokenLink {
     pub chain_id: String,
     pub sequence: i64,
     #[serde(default)]

@@ -1,38 +1,14 @@
 //! Warnings that do not stop automatic approvals. The API calls them accepted notices.
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::workspaces;
-use crate::api::{Document, routes};
+use crate::api::routes;
 use crate::app::App;
-use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum NoticeCommand {
-    /// Accept a run's warnings for its workspace, so that they no longer stop automatic approvals (admin only).
-    #[command(hide = true)]
-    AcceptNotice(AcceptArgs),
-    /// List accepted warnings.
-    #[command(hide = true)]
-    Notices {
-        /// List only those of this workspace (name or ID).
-        #[arg(long, short)]
-        workspace: Option<String>,
-        #[command(flatten)]
-        page: PageArgs,
-    },
-    /// Revoke an accepted warning (admin only). This also ends the runs that a rule approved despite it, unless their apply has begun.
-    #[command(hide = true)]
-    RevokeNotice {
-        /// ID of the accepted warning.
-        id: Uuid,
-    },
-}
 
 #[derive(Debug, Args)]
 #[command(
@@ -57,32 +33,14 @@ struct AcceptedNotice {
     summary: String,
 }
 
-pub(super) async fn run(app: &App, command: NoticeCommand) -> anyhow::Result<Outcome> {
-    match command {
-        NoticeCommand::AcceptNotice(args) => accept(app, args).await,
-        NoticeCommand::Notices { workspace, page } => {
-            let id = workspaces::find_optional_id(app, workspace.as_deref()).await?;
-            let call = app.client.call(routes::LIST_ACCEPTED_NOTICES, []).query("workspace_id", id);
-            print(app, &call.page(&page).send().await?).await
-        }
-        NoticeCommand::RevokeNotice { id } => {
-            app.client.call(routes::REVOKE_ACCEPTED_NOTICE, [&id.to_string()]).send().await?;
-            app.say("Revoked the accepted warning.")
-        }
-    }
-}
-
 pub(super) async fn accept(app: &App, AcceptArgs { run, code }: AcceptArgs) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::ACCEPT_NOTICES, []).body(json!({ "run_id": run, "code": code }));
-    let outcome = print(app, &call.send().await?).await?;
+    let notices = call.send().await?;
+    app.look_up(&notices, &["workspace_id"]).await;
+    let table = Table::new(&["ID", "WORKSPACE", "CODE", "SUMMARY"]);
+    let outcome = app.table(&notices, table, "No accepted warnings.", |notice: AcceptedNotice| {
+        [notice.id, notice.workspace_id, notice.code, notice.summary]
+    })?;
     app.screen.note("Accepted for future plans. Runs that already await approval keep waiting.");
     Ok(outcome)
-}
-
-async fn print(app: &App, notices: &Document) -> anyhow::Result<Outcome> {
-    app.look_up(notices, &["workspace_id"]).await;
-    let table = Table::new(&["ID", "WORKSPACE", "CODE", "SUMMARY"]);
-    app.table(notices, table, "No accepted warnings.", |notice: AcceptedNotice| {
-        [notice.id, notice.workspace_id, notice.code, notice.summary]
-    })
 }

@@ -7,13 +7,13 @@ use crate::api::routes;
 use crate::api::views::JwtSecret;
 use crate::app::App;
 use crate::commands::rekeys::{self, RekeyArgs};
-use crate::commands::{issuer_keys, maintenance};
+use crate::commands::{issuer_keys, maintenance, retention};
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 /// `plumb admin …`
 #[derive(Debug, Subcommand)]
-pub enum AdminCommand {
+pub(crate) enum AdminCommand {
     /// Show whether the installation is paused and how many executors are running.
     Status,
     /// Stop launching executors. Running executors finish, and new work is queued.
@@ -55,10 +55,12 @@ pub enum AdminCommand {
         #[arg(long)]
         at_once: bool,
     },
+    /// Show what the current or proposed retention settings would remove. Changes nothing.
+    Retention(retention::RetentionArgs),
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: AdminCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: AdminCommand) -> anyhow::Result<Outcome> {
     match command {
         AdminCommand::Status => maintenance::status(app).await,
         AdminCommand::Pause { reason, wait } => maintenance::pause(app, &reason, wait).await,
@@ -75,5 +77,6 @@ pub async fn run(app: &App, command: AdminCommand) -> anyhow::Result<Outcome> {
         }
         AdminCommand::IssuerKeys { page } => issuer_keys::list(app, page).await,
         AdminCommand::RotateIssuerKey { at_once } => issuer_keys::rotate(app, at_once).await,
+        AdminCommand::Retention(args) => retention::preview(app, &args).await,
     }
 }

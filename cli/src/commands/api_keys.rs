@@ -16,7 +16,7 @@ use crate::output::{Table, ago, confirm};
 
 /// `plumb api-key …`
 #[derive(Debug, Subcommand)]
-pub enum ApiKeyCommand {
+pub(crate) enum ApiKeyCommand {
     /// List the business unit's API keys, including revoked and expired keys.
     List {
         #[command(flatten)]
@@ -64,7 +64,7 @@ Examples:
   plumb api-key create deploy --capability apply --expires-in-days 90 | vault-put plumb-key
   plumb api-key create siem --read-audit
   PLUMB_API_KEY=plb_… plumb run plan net-prod")]
-pub struct CreateArgs {
+pub(crate) struct CreateArgs {
     /// Name of the API key.
     name: String,
     /// Permission level of the key, limited by your own role.
@@ -123,7 +123,7 @@ pub(super) const MANAGE_ACCESS_WARNING: &str =
 
 /// How far a key goes.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum Capability {
+pub(crate) enum Capability {
     /// Read-only access, like the viewer role.
     Read,
     /// Start plans, but not apply them.
@@ -136,7 +136,7 @@ pub enum Capability {
 
 impl Capability {
     /// The word on the wire.
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Read => "read",
             Self::Plan => "plan",
@@ -147,7 +147,7 @@ impl Capability {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
     match command {
         ApiKeyCommand::List { page } => {
             let keys = app.client.call(routes::LIST_API_KEYS, []).page(&page).send().await?;

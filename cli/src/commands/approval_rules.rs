@@ -11,7 +11,6 @@ use serde_json::json;
 use uuid::Uuid;
 
 use self::limits::{LimitArgs, RemovalArgs};
-use self::update::UpdateCommand;
 use self::windows::{Hours, WindowArgs};
 use super::held_applies::Change;
 use crate::api::{Document, Page, given, routes};
@@ -25,7 +24,7 @@ use crate::output::Table;
 
 /// `plumb approval-rule …`
 #[derive(Debug, Subcommand)]
-pub enum ApprovalRuleCommand {
+pub(crate) enum ApprovalRuleCommand {
     /// List the business unit's approval rules. Without rules, one approval is enough.
     List {
         #[command(flatten)]
@@ -42,15 +41,29 @@ pub enum ApprovalRuleCommand {
     Create(Box<CreateArgs>),
     /// Delete an approval rule (admin only).
     Delete {
-        /// Approval rule ID.
-        #[arg(value_name = "RULE")]
-        id: Uuid,
+        /// Approval rule name or ID.
+        rule: String,
+        /// Skip the confirmation prompt, which appears only at a terminal.
+        #[arg(long, short)]
+        yes: bool,
     },
+    /// Show what an approval rule requires, and the workspaces that it covers.
+    Show(rules::ShowArgs),
+    /// Edit an approval rule (admin only). Omitted settings are unchanged.
+    #[command(
+        after_help = "The edit also applies to plans that await approval. If such a plan now meets its rules, approve it again.
+An approved apply that the time window holds follows the new window, and can begin at once.
+
+Examples:
+  plumb approval-rule update data --add-team sre --approvers 2
+  plumb approval-rule update data --remove-user ada@example.com --any-time"
+    )]
+    Update(Box<update::UpdateArgs>),
 }
 
 /// What the rule wants.
 #[derive(Debug, Args)]
-pub struct CreateArgs {
+pub(crate) struct CreateArgs {
     /// Name of the approval rule.
     name: String,
     /// Lowest risk class that the rule applies to. From lowest to highest: `no_op`, `tag_only`, `additive`,
@@ -135,47 +148,21 @@ impl ApprovalRule {
     }
 }
 
-#[derive(Subcommand)]
-pub(crate) enum Added {
-    /// Show what an approval rule requires, and the workspaces that it covers.
-    Show(rules::ShowArgs),
-    #[command(flatten)]
-    Update(UpdateCommand),
-    Delete {
-        /// Approval rule name or ID.
-        rule: String,
-        /// Skip the confirmation prompt, which appears only at a terminal.
-        #[arg(long, short)]
-        yes: bool,
-    },
-}
-
-impl Added {
-    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        match self {
-            Self::Show(args) => rules::show(app, &args, Some("approval_rule")).await,
-            Self::Update(command) => update::run(app, command).await,
-            Self::Delete { rule, yes } => {
-                let id = APPROVAL_RULES.id(app, &rule).await?;
-                Change::ApprovalWindow(&id).name_runs(app).await;
-                let question =
-                    format!("Delete approval rule {rule}? Plans will no longer need its approvals.");
-                if app.declines_at_terminal(yes, &question).await? {
-                    return Ok(Outcome::Failed);
-                }
-                run(app, ApprovalRuleCommand::Delete { id: id.parse()? }).await
-            }
-        }
-    }
-}
-
 /// Runs one of them.
-pub async fn run(app: &App, command: ApprovalRuleCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: ApprovalRuleCommand) -> anyhow::Result<Outcome> {
     match command {
         ApprovalRuleCommand::List { page } => list(app, &page).await,
         ApprovalRuleCommand::Create(args) => create(app, *args).await,
-        ApprovalRuleCommand::Delete { id } => {
-            app.client.call(routes::DELETE_APPROVAL_RULE, [&id.to_string()]).send().await?;
+        ApprovalRuleCommand::Show(args) => rules::show(app, &args, Some("approval_rule")).await,
+        ApprovalRuleCommand::Update(args) => update::run(app, *args).await,
+        ApprovalRuleCommand::Delete { rule, yes } => {
+            let id = APPROVAL_RULES.id(app, &rule).await?;
+            Change::ApprovalWindow(&id).name_runs(app).await;
+            let question = format!("Delete approval rule {rule}? Plans will no longer need its approvals.");
+            if app.declines_at_terminal(yes, &question).await? {
+                return Ok(Outcome::Failed);
+            }
+            app.client.call(routes::DELETE_APPROVAL_RULE, [&id]).send().await?;
             app.say("Deleted the approval rule.")
         }
     }

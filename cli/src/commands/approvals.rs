@@ -24,7 +24,7 @@ Examples:
   plumb approve 6a1b8c4e
   plumb approve 6a1b8c4e --yes --comment 'as discussed' --no-wait"
 )]
-pub struct ApproveArgs {
+pub(crate) struct ApproveArgs {
     /// Run ID or short ID.
     run: Uuid,
     /// Comment to record with the decision.
@@ -43,7 +43,7 @@ pub struct ApproveArgs {
 
 /// `plumb reject`
 #[derive(Debug, Args)]
-pub struct RejectArgs {
+pub(crate) struct RejectArgs {
     /// Run ID or short ID.
     run: Uuid,
     /// Comment to record with the decision.
@@ -52,7 +52,7 @@ pub struct RejectArgs {
 }
 
 /// Shows the plan, asks, approves.
-pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     let id = args.run.to_string();
     let document = app.client.call(routes::GET_RUN, [&id]).send().await?;
     let run: Run = document.read()?;
@@ -132,7 +132,7 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
 }
 
 /// Turns the plan down.
-pub async fn reject(app: &App, args: &RejectArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn reject(app: &App, args: &RejectArgs) -> anyhow::Result<Outcome> {
     let body = json!({ "comment": args.comment });
     let rejected = app.client.call(routes::REJECT_RUN, [&args.run.to_string()]).fields(body).send().await?;
     app.look_up(&rejected, &["id"]).await;

@@ -2,7 +2,7 @@
 
 mod export;
 mod offline;
-pub(crate) mod online;
+mod online;
 
 use std::path::PathBuf;
 
@@ -20,11 +20,11 @@ use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago};
 use crate::short_ids;
 
-pub use offline::verify_file;
+pub(crate) use offline::verify_file;
 
 /// `plumb audit …`
 #[derive(Debug, Subcommand)]
-pub enum AuditCommand {
+pub(crate) enum AuditCommand {
     /// List audit log entries, newest first.
     List(Box<ListArgs>),
     /// Export the audit log as JSON Lines for offline verification.
@@ -43,7 +43,7 @@ pub enum AuditCommand {
 
 /// What to list.
 #[derive(Debug, ClapArgs)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Filter by workspace (name or ID).
     #[arg(long)]
     workspace: Option<String>,
@@ -74,21 +74,24 @@ pub struct ListArgs {
 
 /// What to verify: the server's log, or an exported file without any server.
 #[derive(Debug, ClapArgs)]
-pub struct VerifyArgs {
+pub(crate) struct VerifyArgs {
     /// Verify this file from `plumb audit export` offline, instead of the server's log.
     #[arg(long, value_name = "FILE", requires = "public_key")]
     pub file: Option<PathBuf>,
     /// Trusted checkpoint public key, as base64 or the path of a PEM file; repeat if the key was rotated.
     #[arg(long, value_name = "KEY", requires = "file")]
     pub public_key: Vec<String>,
+    /// Continue the interrupted verification of this server and business unit.
+    #[arg(long, conflicts_with = "file")]
+    resume: bool,
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: AuditCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: AuditCommand) -> anyhow::Result<Outcome> {
     match command {
         AuditCommand::List(list) => self::list(app, *list).await,
         AuditCommand::Export { output, chain } => export::run(app, &output, chain).await,
-        AuditCommand::Verify(_) => online::verify(app, false).await,
+        AuditCommand::Verify(args) => online::verify(app, args.resume).await,
     }
 }
 

@@ -7,7 +7,6 @@ use plumbline_core::formats::plans::RiskClass;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::accepted_notices::{self, NoticeCommand};
 use super::approval_rules::windows::{Hours, WindowArgs};
 use super::held_applies::Change;
 use super::lookups::AUTO_APPLY_RULES;
@@ -80,8 +79,6 @@ pub(crate) enum AutoApplyCommand {
         #[arg(long, short)]
         yes: bool,
     },
-    #[command(flatten)]
-    Notice(NoticeCommand),
 }
 
 // Not a doc comment: it would replace the help of the commands that flatten it.
@@ -106,10 +103,6 @@ pub(crate) struct Settings {
     /// Repeat it for more. An update replaces the whole list, and `none` empties it (the default).
     #[arg(long, value_name = "TYPE[:ATTRIBUTE]")]
     waive: Vec<String>,
-    /// Both limit the rule and waive a command or caution; prefer --only and --waive.
-    /// Repeat it for more. An update replaces the whole list, and `none` empties it (the default).
-    #[arg(long, hide = true, value_name = "TYPE[:ATTRIBUTE]")]
-    allow: Vec<String>,
     #[command(flatten)]
     window: WindowArgs,
     /// Show which of the last 100 runs the rule would have applied, and save nothing.
@@ -130,7 +123,6 @@ impl Settings {
             "name": name, "max_risk": max_risk, "selector": selector, "currency": currency,
             "limits": entries("--only", &self.only)?,
             "waivers": entries("--waive", &self.waive)?,
-            "allow": entries("--allow", &self.allow)?,
         }));
         for (field, limit) in
             [("max_changes", &self.max_changes), ("max_cost_increase", &self.max_cost_increase)]
@@ -315,7 +307,6 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
             app.client.call(routes::DELETE_AUTO_APPLY_RULE, [&id]).send().await?;
             app.say("Deleted the auto-apply rule.")
         }
-        AutoApplyCommand::Notice(command) => accepted_notices::run(app, command).await,
     }
 }
 

@@ -24,7 +24,7 @@ For states larger than 5 MiB, use `plumb tf` instead.
 Examples:
   plumb backend-config web-prod > backend.tf
   eval \"$(plumb backend-config web-prod --env)\"")]
-pub struct BackendConfigArgs {
+pub(crate) struct BackendConfigArgs {
     /// Workspace name or ID.
     workspace: String,
     /// Print POSIX shell exports to use with an empty `backend "http" {}` block.
@@ -36,7 +36,7 @@ pub struct BackendConfigArgs {
 }
 
 /// Prints it.
-pub async fn print(app: &App, args: BackendConfigArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn print(app: &App, args: BackendConfigArgs) -> anyhow::Result<Outcome> {
     let id = workspaces::find_id(app, &args.workspace).await?;
     let upstream = StateUpstream::new(app.client.clone(), &id);
     let address = upstream.address();

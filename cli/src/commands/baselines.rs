@@ -13,9 +13,9 @@ use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, confirm};
 
-/// `plumb baseline …`
+/// `plumb exception baseline …`
 #[derive(Debug, Subcommand)]
-pub enum BaselineCommand {
+pub(crate) enum BaselineCommand {
     /// List a workspace's accepted findings.
     Show {
         /// Workspace name or ID.
@@ -35,9 +35,9 @@ pub enum BaselineCommand {
     },
 }
 
-/// Arguments of `plumb baseline accept`.
+/// Arguments of `plumb exception baseline accept`.
 #[derive(Debug, Args)]
-pub struct AcceptArgs {
+pub(crate) struct AcceptArgs {
     /// Workspace name or ID.
     workspace: String,
     /// Justification, shown next to each accepted finding.
@@ -59,7 +59,7 @@ struct Entry {
 }
 
 /// Runs a subcommand.
-pub async fn run(app: &App, command: BaselineCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: BaselineCommand) -> anyhow::Result<Outcome> {
     match command {
         BaselineCommand::Show { workspace, page } => {
             let id = workspaces::find_id(app, &workspace).await?;

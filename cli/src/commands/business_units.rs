@@ -14,7 +14,7 @@ use crate::output::{Table, ago, confirm};
 
 /// `plumb business-unit …`
 #[derive(Debug, Subcommand)]
-pub enum BusinessUnitCommand {
+pub(crate) enum BusinessUnitCommand {
     /// List the business units that you can access.
     List {
         /// List archived business units instead.
@@ -51,6 +51,9 @@ pub enum BusinessUnitCommand {
     Unfreeze {
         /// Business unit slug or ID.
         unit: String,
+        /// Skip the confirmation prompt, which appears only at a terminal and if applies are held.
+        #[arg(long, short)]
+        yes: bool,
     },
     /// Archive a business unit (superadmin only). Blocks new work and cancels runs that are waiting or planning.
     Archive {
@@ -67,31 +70,8 @@ pub enum BusinessUnitCommand {
     },
 }
 
-#[derive(Subcommand)]
-pub(crate) enum Added {
-    Unfreeze {
-        /// Business unit slug or ID.
-        unit: String,
-        /// Skip the confirmation prompt, which appears only at a terminal and if applies are held.
-        #[arg(long, short)]
-        yes: bool,
-    },
-}
-
-impl Added {
-    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        let Self::Unfreeze { unit, yes } = self;
-        let unit = find(app, &unit).await?;
-        if Change::Unfreeze(&unit.slug).is_declined(app, yes).await? {
-            return Ok(Outcome::Failed);
-        }
-        let call = app.client.call(routes::UNFREEZE_BUSINESS_UNIT, []).in_unit(&unit.slug);
-        tell(app, &call.send().await?, "Unfroze")
-    }
-}
-
 /// Runs one of them.
-pub async fn run(app: &App, command: BusinessUnitCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: BusinessUnitCommand) -> anyhow::Result<Outcome> {
     match command {
         BusinessUnitCommand::List { archived, page } => {
             let call =
@@ -123,7 +103,14 @@ pub async fn run(app: &App, command: BusinessUnitCommand) -> anyhow::Result<Outc
             let call = app.client.call(routes::FREEZE_BUSINESS_UNIT, []).in_unit(&unit.slug);
             tell(app, &call.body(json!({ "reason": reason })).send().await?, "Froze")
         }
-        BusinessUnitCommand::Unfreeze { unit } => Added::Unfreeze { unit, yes: true }.run(app).await,
+        BusinessUnitCommand::Unfreeze { unit, yes } => {
+            let unit = find(app, &unit).await?;
+            if Change::Unfreeze(&unit.slug).is_declined(app, yes).await? {
+                return Ok(Outcome::Failed);
+            }
+            let call = app.client.call(routes::UNFREEZE_BUSINESS_UNIT, []).in_unit(&unit.slug);
+            tell(app, &call.send().await?, "Unfroze")
+        }
         BusinessUnitCommand::Archive { unit, yes } => {
             let unit = find(app, &unit).await?;
             let question = format!("Archive {}? Members lose access and runs are cancelled.", unit.slug);

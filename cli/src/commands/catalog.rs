@@ -1,8 +1,8 @@
 //! What can be ordered, and whether the fleet follows it.
 
-pub(crate) mod namespaces;
+mod namespaces;
 mod plan;
-pub(crate) mod scans;
+mod scans;
 pub(crate) mod service;
 
 use std::collections::BTreeMap;
@@ -28,10 +28,13 @@ use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, confirm};
 
 /// `plumb catalog …`
-#[derive(Debug, Subcommand)]
-pub enum CatalogCommand {
+#[derive(Subcommand)]
+pub(crate) enum CatalogCommand {
     /// List the services that you can order, or show a service's sizes and inputs.
-    Show,
+    Show {
+        /// Service whose sizes and inputs to show.
+        service: Option<String>,
+    },
     /// Validate a catalog file locally, without contacting the server.
     Validate {
         /// Path of the catalog file.
@@ -59,11 +62,18 @@ pub enum CatalogCommand {
         /// Catalog version number (default: the latest).
         version: Option<i32>,
     },
+    /// Show what the gates would find in an order of each service of a catalog file (superadmin only).
+    Scan {
+        /// Path of the catalog file.
+        file: PathBuf,
+    },
+    #[command(subcommand)]
+    Namespace(namespaces::NamespaceCommand),
 }
 
 /// `plumb fleet …`
 #[derive(Debug, Subcommand)]
-pub enum FleetCommand {
+pub(crate) enum FleetCommand {
     /// Show the rollout status of each service and any problems that need attention.
     Status {
         #[command(flatten)]
@@ -126,9 +136,10 @@ struct Lifetime {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> {
     match command {
-        CatalogCommand::Show => {
+        CatalogCommand::Show { service: Some(name) } => service::show(app, &name).await,
+        CatalogCommand::Show { service: None } => {
             let catalog = app.client.call(routes::GET_CATALOG, []).send().await?;
             app.show(&catalog, show)
         }
@@ -141,6 +152,8 @@ pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> 
         }
         CatalogCommand::Apply { file, yes } => apply(app, &file, yes).await,
         CatalogCommand::Export { version } => export(app, version).await,
+        CatalogCommand::Scan { file } => scans::run(app, &file).await,
+        CatalogCommand::Namespace(command) => namespaces::run(app, command).await,
     }
 }
 
@@ -249,7 +262,7 @@ struct Rollout {
 }
 
 /// Runs one of them.
-pub async fn run_fleet(app: &App, command: FleetCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run_fleet(app: &App, command: FleetCommand) -> anyhow::Result<Outcome> {
     let (route, service, reason) = match command {
         FleetCommand::Status { watch } => {
             let look = async || {

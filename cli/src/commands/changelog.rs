@@ -14,7 +14,7 @@ use crate::output::Table;
 
 /// `plumb changelog …`
 #[derive(Debug, Subcommand)]
-pub enum ChangelogCommand {
+pub(crate) enum ChangelogCommand {
     /// List changelog entries, newest first.
     List {
         #[command(flatten)]
@@ -48,7 +48,7 @@ pub enum ChangelogCommand {
 }
 
 /// Runs a `plumb changelog` command.
-pub async fn run(app: &App, command: ChangelogCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: ChangelogCommand) -> anyhow::Result<Outcome> {
     match command {
         ChangelogCommand::List { page } => {
             let entries = app.client.call(routes::LIST_CHANGELOG, []).page(&page).send().await?;

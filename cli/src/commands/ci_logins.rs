@@ -15,7 +15,7 @@ use crate::output::{Table, confirm, facts};
 
 /// `plumb ci-trust …`
 #[derive(Debug, Subcommand)]
-pub enum CiTrustCommand {
+pub(crate) enum CiTrustCommand {
     /// List the business unit's CI trust rules.
     List {
         #[command(flatten)]
@@ -44,7 +44,7 @@ pub enum CiTrustCommand {
   plumb ci-trust create main --issuer https://token.actions.githubusercontent.com \\
     --audience https://plumbline.example.com --subject 'repo:acme/infra:ref:refs/heads/main' \\
     --capability apply --workspace net-prod")]
-pub struct CreateArgs {
+pub(crate) struct CreateArgs {
     /// Name of the trust rule.
     name: String,
     /// Issuer URL that the OIDC token must have (`iss` claim).
@@ -85,7 +85,7 @@ fn claim(text: &str) -> Result<(String, String), String> {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> {
     match command {
         CiTrustCommand::List { page } => {
             let rules = app.client.call(routes::LIST_CI_TRUST_RULES, []).page(&page).send().await?;

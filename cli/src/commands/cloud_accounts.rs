@@ -14,12 +14,12 @@ use clap::Subcommand;
 use crate::app::App;
 use crate::outcome::Outcome;
 
-pub use clusters::ClusterCommand;
+pub(crate) use clusters::ClusterCommand;
 pub(super) use clusters::find_id as find_cluster_id;
 
 /// `plumb account …`
 #[derive(Debug, Subcommand)]
-pub enum AccountCommand {
+pub(crate) enum AccountCommand {
     /// Manage AWS accounts.
     #[command(subcommand)]
     Aws(aws::AwsCommand),
@@ -32,7 +32,7 @@ pub enum AccountCommand {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: AccountCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: AccountCommand) -> anyhow::Result<Outcome> {
     match command {
         AccountCommand::Aws(command) => aws::run(app, command).await,
         AccountCommand::Azure(command) => azure::run(app, command).await,
@@ -41,6 +41,6 @@ pub async fn run(app: &App, command: AccountCommand) -> anyhow::Result<Outcome> 
 }
 
 /// Runs a command of `plumb cluster`.
-pub async fn run_cluster(app: &App, command: ClusterCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run_cluster(app: &App, command: ClusterCommand) -> anyhow::Result<Outcome> {
     clusters::run(app, command).await
 }

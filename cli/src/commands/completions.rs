@@ -10,13 +10,13 @@ use crate::outcome::Outcome;
 #[command(after_help = "Examples:
   plumb completions bash > ~/.local/share/bash-completion/completions/plumb
   plumb completions zsh > \"${fpath[1]}/_plumb\"")]
-pub struct CompletionsArgs {
+pub(crate) struct CompletionsArgs {
     /// Shell to generate the script for.
     shell: Shell,
 }
 
 /// Prints the script to stdout.
-pub fn print(args: &CompletionsArgs) -> anyhow::Result<Outcome> {
+pub(crate) fn print(args: &CompletionsArgs) -> anyhow::Result<Outcome> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut crate::command(), "plumb", &mut script);
     std::io::Write::write_all(&mut std::io::stdout().lock(), &script)?;

@@ -17,7 +17,7 @@ use crate::output::{Screen, Table, ago, facts, read_secret_line};
 
 /// `plumb config …`
 #[derive(Debug, Subcommand)]
-pub enum ConfigCommand {
+pub(crate) enum ConfigCommand {
     /// List server settings and their current values (admin only).
     List,
     /// Show a setting's current value, default and allowed values.
@@ -47,7 +47,7 @@ pub enum ConfigCommand {
 
 /// What to set.
 #[derive(Debug, Args)]
-pub struct SetArgs {
+pub(crate) struct SetArgs {
     /// Setting key, such as `auth.access_token_expire_minutes`.
     key: String,
     /// New value. Not allowed for secrets.
@@ -62,7 +62,7 @@ pub struct SetArgs {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: ConfigCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: ConfigCommand) -> anyhow::Result<Outcome> {
     match command {
         ConfigCommand::List => list(app).await,
         ConfigCommand::Get { key } => {

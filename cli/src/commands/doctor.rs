@@ -30,7 +30,7 @@ const NOT_CHECKED: &str = "not_checked";
 
 /// Arguments of `plumb doctor`.
 #[derive(Debug, Args)]
-pub struct DoctorArgs {
+pub(crate) struct DoctorArgs {
     /// Directory of installed tools, as given to `plumbline-emulator up`.
     #[arg(long, value_name = "DIR", default_value_os_t = plumbline_tools::default_cache())]
     cache: PathBuf,
@@ -65,7 +65,7 @@ impl Check {
 }
 
 /// Runs all checks. Warnings do not affect the exit code.
-pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outcome> {
     let screen = Screen::new(global);
     let (app, mut checks) = match App::new(&GlobalArgs { quiet: true, ..global.clone() }) {
         Ok(app) => {

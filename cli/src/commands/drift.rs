@@ -1,7 +1,7 @@
 //! Drift reports, and drift checks of one workspace or of all.
 
-pub(crate) mod additions;
-pub(crate) mod repairs;
+mod additions;
+mod repairs;
 mod responses;
 mod view;
 
@@ -25,7 +25,7 @@ const NOTES_MAX: usize = 20;
 
 /// `plumb drift …`
 #[derive(Debug, Subcommand)]
-pub enum DriftCommand {
+pub(crate) enum DriftCommand {
     /// List the drift status of all workspaces, with totals.
     #[command(after_help = "Examples:
   plumb drift list --status drifted
@@ -51,11 +51,39 @@ Examples:
         #[arg(long)]
         no_wait: bool,
     },
+    /// Start a run that repairs a workspace's drift. It plans the last applied commit, and needs approval as usual.
+    #[command(after_help = "Ctrl-C stops waiting but does not cancel the run.
+Exit codes: 0 the plan was applied; 1 the run failed, could not start or repaired nothing; 3 the plan awaits approval.")]
+    Repair {
+        /// Workspace name or ID.
+        workspace: String,
+        /// Exit without waiting for the plan.
+        #[arg(long)]
+        no_wait: bool,
+    },
+    /// Resume automatic repair in a workspace, after it stopped or a repair did not succeed.
+    Resume {
+        /// Workspace name or ID.
+        workspace: String,
+    },
+    /// Manage the rules that allow drift to be repaired without approval.
+    #[command(subcommand)]
+    Rule(repairs::RuleCommand),
+    /// Accept access that was added outside Terraform, so that it is no longer drift (admin only).
+    #[command(
+        after_help = "In a pattern, * matches any characters. `plumb drift show` lists additions and acceptances,
+and `plumb exception remove` ends an acceptance.
+
+Examples:
+  plumb drift accept web-prod 0199c5a2-7b1e-7c3d-9f00-5d2f6a1b8c4e --reason 'Vendor access, ticket 4711'
+  plumb drift accept web-prod --address 'module.eks.*' --value 'tcp * from sg-*' --reason 'Load balancer controller'"
+    )]
+    Accept(additions::AcceptArgs),
 }
 
 /// `plumb drift list`
 #[derive(Debug, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Filter by the result of the latest successful check.
     #[arg(long, value_parser = ["clean", "drifted", "unknown"])]
     status: Option<String>,
@@ -67,7 +95,7 @@ pub struct ListArgs {
 }
 
 /// Runs a `plumb drift` command.
-pub async fn run(app: &App, command: DriftCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: DriftCommand) -> anyhow::Result<Outcome> {
     match command {
         DriftCommand::List(ListArgs { status, outcome, format }) => {
             let call = app.client.call(routes::GET_DRIFT_SUMMARY, []).query("drift_status", status);
@@ -83,6 +111,10 @@ pub async fn run(app: &App, command: DriftCommand) -> anyhow::Result<Outcome> {
         }
         DriftCommand::Scan { workspace: Some(workspace), no_wait } => scan(app, &workspace, no_wait).await,
         DriftCommand::Scan { workspace: None, no_wait } => scan_fleet(app, no_wait).await,
+        DriftCommand::Repair { workspace, no_wait } => repairs::repair(app, &workspace, no_wait).await,
+        DriftCommand::Resume { workspace } => repairs::resume(app, &workspace).await,
+        DriftCommand::Rule(command) => repairs::run_rule(app, command).await,
+        DriftCommand::Accept(args) => additions::accept(app, args).await,
     }
 }
 

@@ -9,8 +9,7 @@ use uuid::Uuid;
 
 use super::accepted_notices::{self, AcceptArgs};
 use super::baselines::{self, BaselineCommand};
-use super::waivers::{self, WaiverCommand};
-use super::workspaces;
+use super::{waivers, workspaces};
 use crate::api::views::Workspace;
 use crate::api::{or_too_old, routes};
 use crate::app::App;
@@ -102,7 +101,7 @@ pub(crate) async fn run(app: &App, command: ExceptionCommand) -> anyhow::Result<
             let found = call.send().await.map_err(or_too_old(TOO_OLD))?;
             app.table(&found, Exception::table(), "No exceptions.", |one: Exception| one.row(&app.screen))
         }
-        ExceptionCommand::Waive(args) => waivers::run(app, WaiverCommand::Create(args)).await,
+        ExceptionCommand::Waive(args) => waivers::create(app, args).await,
         ExceptionCommand::Baseline(command) => baselines::run(app, command).await,
         ExceptionCommand::AcceptWarning(args) => accepted_notices::accept(app, args).await,
         ExceptionCommand::Delete { id, yes } => delete(app, id, yes).await,

@@ -14,7 +14,7 @@ use crate::output::Table;
 
 /// `plumb git-host …`
 #[derive(Debug, Subcommand)]
-pub enum ForgeCommand {
+pub(crate) enum ForgeCommand {
     /// Link your Git account, and print the comment that confirms the link. Replaces your link on that host.
     #[command(after_help = "Example:
   plumb git-host link github.com ada")]
@@ -43,7 +43,7 @@ struct Caller {
 }
 
 /// Runs a `plumb git-host` command.
-pub async fn run(app: &App, command: ForgeCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: ForgeCommand) -> anyhow::Result<Outcome> {
     match command {
         ForgeCommand::Link { host, login } => {
             let body = json!({ "host": host, "login": login });

@@ -23,7 +23,7 @@ const SECRET_BYTES_MAX: usize = 64 << 10;
 
 /// `plumb git-credential …`
 #[derive(Debug, Subcommand)]
-pub enum GitCredentialCommand {
+pub(crate) enum GitCredentialCommand {
     /// List the business unit's Git credentials, without their secrets.
     List {
         #[command(flatten)]
@@ -101,7 +101,7 @@ pub enum GitCredentialCommand {
 /// How a credential lets Git in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
-pub enum Kind {
+pub(crate) enum Kind {
     /// Personal access token or password, over HTTPS.
     Token,
     /// Private key, over SSH.
@@ -112,7 +112,7 @@ pub enum Kind {
 
 /// What can be said beside the secret.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Use the credential only for repositories under this path, such as `org` or `group/team`.
     #[arg(long, value_name = "PATH")]
     path_prefix: Option<String>,
@@ -154,7 +154,7 @@ impl Fields {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: GitCredentialCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: GitCredentialCommand) -> anyhow::Result<Outcome> {
     use GitCredentialCommand as Do;
     match command {
         Do::List { page } => {

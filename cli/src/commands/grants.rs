@@ -8,7 +8,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::selector::{Selector, SelectorArgs};
-use super::users::{self, Role, UserCommand};
+use super::users::{self, Role};
 use super::{require_changes, workspaces};
 use crate::api::{Document, given, routes};
 use crate::app::App;
@@ -27,17 +27,6 @@ plan, apply and approve include reading logs and plan text, and commenting.
 Examples:
   plumb access grant create --team web --rights apply,approve --environment dev
   plumb access grant create --user ada@example.com --rights plan --workspace 'web-*' --tag team=web";
-
-// Not doc comments on these enums: they would replace the help of their parent commands.
-#[derive(Debug, Subcommand)]
-pub(crate) enum GrantExtension {
-    /// Give teams and users more than their role on selected workspaces.
-    #[command(subcommand, hide = true)]
-    Grant(GrantCommand),
-    /// Manage roles and grants, and explain what a user can do.
-    #[command(subcommand)]
-    Access(AccessCommand),
-}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum GrantCommand {
@@ -180,23 +169,16 @@ struct Reason {
     description: String,
 }
 
-pub(crate) async fn run(app: &App, command: GrantExtension) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: AccessCommand) -> anyhow::Result<Outcome> {
     match command {
-        GrantExtension::Grant(command) | GrantExtension::Access(AccessCommand::Grant(command)) => {
-            manage(app, command).await
+        AccessCommand::Grant(command) => manage(app, command).await,
+        AccessCommand::Role(RoleCommand::Set { user, role, unit, superadmin }) => {
+            users::set_role(app, &user, unit, role, superadmin).await
         }
-        GrantExtension::Access(AccessCommand::Role(command)) => {
-            let command = match command {
-                RoleCommand::Set { user, role, unit, superadmin } => {
-                    UserCommand::Grant { user, unit, role, superadmin }
-                }
-                RoleCommand::Delete { user, unit, superadmin } => {
-                    UserCommand::Revoke { user, unit, superadmin }
-                }
-            };
-            users::run(app, command).await
+        AccessCommand::Role(RoleCommand::Delete { user, unit, superadmin }) => {
+            users::delete_role(app, &user, unit, superadmin).await
         }
-        GrantExtension::Access(AccessCommand::Explain { user, workspace }) => {
+        AccessCommand::Explain { user, workspace } => {
             let workspace = workspaces::find_id(app, &workspace).await?;
             let call = app.client.call(routes::EXPLAIN_ACCESS, [&workspace]).query("user", Some(user));
             app.show(&call.send().await?, explain)

@@ -88,7 +88,6 @@ pub(crate) struct InitArgs {
     /// Product of a self-hosted Git host, for pull requests.
     #[arg(
         long = "git-host",
-        alias = "forge",
         value_enum,
         hide_possible_values = true,
         value_name = "github|gitlab|gitea|forgejo|none"

@@ -5,7 +5,6 @@ mod deletions;
 mod inputs;
 mod names;
 mod previews;
-mod released;
 mod view;
 mod waits;
 
@@ -21,7 +20,6 @@ use self::changes::{Options, Update};
 use self::deletions::Recovery;
 pub(super) use self::inputs::pairs;
 use self::names::find_id;
-pub use self::released::{InstanceCommand, run};
 pub(super) use self::view::{Instance, show_attention, show_retained};
 use self::view::{describe, list, show};
 use self::waits::{until_ready, until_repaired};
@@ -34,19 +32,13 @@ use crate::output::{confirm, facts};
 
 /// `plumb instance …`
 #[derive(Subcommand)]
-pub(crate) enum Command {
+pub(crate) enum InstanceCommand {
     /// Order an instance of a service. `plumb catalog show SERVICE` lists its sizes and inputs.
     #[command(after_help = "Examples:
   plumb instance order elasticsearch --size small --ttl 7d
   plumb instance order postgres --name orders-db --size large --protect --deliver-to shop/orders-db --wait")]
     #[command(visible_alias = "create")]
-    Order {
-        #[command(flatten)]
-        args: OrderArgs,
-        /// Instance name, unique in the business unit (default: the release name).
-        #[arg(long)]
-        name: Option<String>,
-    },
+    Order(OrderArgs),
     /// List service instances.
     List {
         /// Filter by service name.
@@ -161,7 +153,7 @@ pub(crate) enum Command {
 
 /// What to order.
 #[derive(Debug, Args)]
-pub struct OrderArgs {
+pub(crate) struct OrderArgs {
     /// Service name in the catalog.
     service: String,
     /// Instance size, as listed by `plumb catalog show`.
@@ -182,72 +174,73 @@ pub struct OrderArgs {
     /// Wait until the instance is ready and its outputs are delivered.
     #[arg(long, short)]
     wait: bool,
+    /// Instance name, unique in the business unit (default: the release name).
+    #[arg(long)]
+    name: Option<String>,
 }
 
-impl Command {
-    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        match self {
-            Self::Order { args, name } => order(app, args, name).await,
-            Self::List { service, status, attention, page, watch } => {
-                let look = async || {
-                    let call = app.client.call(routes::LIST_INSTANCES, []);
-                    let call = call.query("service_type", service.as_ref()).query("status", status.as_ref());
-                    let call = call.query("attention", attention.then_some(true));
-                    let instances = call.page(&page).send().await?;
-                    app.look_up(&instances, &["id"]).await;
-                    anyhow::Ok(instances)
-                };
-                watch.show(app, look, list).await
-            }
-            Self::Status { instance, watch } => {
-                let id = find_id(app, &instance).await?;
-                let look = async || {
-                    let instance = view::get(app, id).await?;
-                    app.look_up(&instance, &["instance_id", "message", "error"]).await;
-                    anyhow::Ok(instance)
-                };
-                watch.show(app, look, describe).await
-            }
-            Self::Outputs { instance, name } => {
-                outputs(app, find_id(app, &instance).await?, name.as_deref()).await
-            }
-            Self::Retry { instance, yes, wait } => {
-                retry(app, find_id(app, &instance).await?, yes, wait).await
-            }
-            Self::Extend { instance, ttl, yes } => {
-                changes::set_expiry(app, find_id(app, &instance).await?, &ttl, yes).await
-            }
-            Self::Resize { instance, size, options } => {
-                changes::resize(app, find_id(app, &instance).await?, &size, &options).await
-            }
-            Self::Delete { instance, yes, wait, recovery } => {
-                deletions::run(app, find_id(app, &instance).await?, &recovery, yes, wait).await
-            }
-            Self::Update { instance, update, options } => {
-                changes::update(app, find_id(app, &instance).await?, update, &options).await
-            }
-            Self::Refresh { instance, wait } => {
-                let id = find_id(app, &instance).await?.to_string();
-                let instance = app.client.call(routes::REFRESH_INSTANCE, [&id]).send().await?;
-                if wait { waits::until_refreshed(app, instance).await } else { show(app, &instance) }
-            }
-            Self::Withdraw { instance } => {
-                let id = find_id(app, &instance).await?.to_string();
-                waits::until_withdrawn(
-                    app,
-                    app.client.call(routes::WITHDRAW_INSTANCE_CHANGE, [&id]).send().await?,
-                )
-                .await
-            }
-            Self::Hold { instance, reason, remove } => {
-                let id = find_id(app, &instance).await?.to_string();
-                let call = if remove {
-                    app.client.call(routes::REMOVE_INSTANCE_HOLD, [&id])
-                } else {
-                    app.client.call(routes::HOLD_INSTANCE, [&id]).body(json!({ "reason": reason }))
-                };
-                show(app, &call.send().await?)
-            }
+pub(crate) async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome> {
+    match command {
+        InstanceCommand::Order(args) => order(app, args).await,
+        InstanceCommand::List { service, status, attention, page, watch } => {
+            let look = async || {
+                let call = app.client.call(routes::LIST_INSTANCES, []);
+                let call = call.query("service_type", service.as_ref()).query("status", status.as_ref());
+                let call = call.query("attention", attention.then_some(true));
+                let instances = call.page(&page).send().await?;
+                app.look_up(&instances, &["id"]).await;
+                anyhow::Ok(instances)
+            };
+            watch.show(app, look, list).await
+        }
+        InstanceCommand::Status { instance, watch } => {
+            let id = find_id(app, &instance).await?;
+            let look = async || {
+                let instance = view::get(app, id).await?;
+                app.look_up(&instance, &["instance_id", "message", "error"]).await;
+                anyhow::Ok(instance)
+            };
+            watch.show(app, look, describe).await
+        }
+        InstanceCommand::Outputs { instance, name } => {
+            outputs(app, find_id(app, &instance).await?, name.as_deref()).await
+        }
+        InstanceCommand::Retry { instance, yes, wait } => {
+            retry(app, find_id(app, &instance).await?, yes, wait).await
+        }
+        InstanceCommand::Extend { instance, ttl, yes } => {
+            changes::set_expiry(app, find_id(app, &instance).await?, &ttl, yes).await
+        }
+        InstanceCommand::Resize { instance, size, options } => {
+            changes::resize(app, find_id(app, &instance).await?, &size, &options).await
+        }
+        InstanceCommand::Delete { instance, yes, wait, recovery } => {
+            deletions::run(app, find_id(app, &instance).await?, &recovery, yes, wait).await
+        }
+        InstanceCommand::Update { instance, update, options } => {
+            changes::update(app, find_id(app, &instance).await?, update, &options).await
+        }
+        InstanceCommand::Refresh { instance, wait } => {
+            let id = find_id(app, &instance).await?.to_string();
+            let instance = app.client.call(routes::REFRESH_INSTANCE, [&id]).send().await?;
+            if wait { waits::until_refreshed(app, instance).await } else { show(app, &instance) }
+        }
+        InstanceCommand::Withdraw { instance } => {
+            let id = find_id(app, &instance).await?.to_string();
+            waits::until_withdrawn(
+                app,
+                app.client.call(routes::WITHDRAW_INSTANCE_CHANGE, [&id]).send().await?,
+            )
+            .await
+        }
+        InstanceCommand::Hold { instance, reason, remove } => {
+            let id = find_id(app, &instance).await?.to_string();
+            let call = if remove {
+                app.client.call(routes::REMOVE_INSTANCE_HOLD, [&id])
+            } else {
+                app.client.call(routes::HOLD_INSTANCE, [&id]).body(json!({ "reason": reason }))
+            };
+            show(app, &call.send().await?)
         }
     }
 }
@@ -272,10 +265,10 @@ async fn retry(app: &App, id: Uuid, yes: bool, wait: bool) -> anyhow::Result<Out
     }
 }
 
-async fn order(app: &App, args: OrderArgs, name: Option<String>) -> anyhow::Result<Outcome> {
+async fn order(app: &App, args: OrderArgs) -> anyhow::Result<Outcome> {
     let inputs = inputs::parse(app, &args.service, &args.inputs, &[]).await?;
     let body = json!({
-        "service_type": args.service, "size": args.size, "name": name, "inputs": inputs, "ttl": args.ttl,
+        "service_type": args.service, "size": args.size, "name": args.name, "inputs": inputs, "ttl": args.ttl,
         "deliver_to": super::replacement(&args.deliver_to, false), "deletion_protection": args.protect.then_some(true),
     });
     let services = super::catalog::service::entries(app).await.unwrap_or_default();

@@ -19,7 +19,7 @@ use crate::output::{Table, confirm, facts, read_secret_line};
 
 /// `plumb integration …`
 #[derive(Debug, Subcommand)]
-pub enum IntegrationCommand {
+pub(crate) enum IntegrationCommand {
     /// Show an integration's settings, with secrets masked (operator or admin).
     Show {
         /// Integration name.
@@ -61,11 +61,13 @@ pub enum IntegrationCommand {
         #[command(flatten)]
         page: PageArgs,
     },
+    /// List all integrations and their settings, with secrets masked (operator or admin).
+    List,
 }
 
 /// What to set.
 #[derive(Debug, Args)]
-pub struct SetArgs {
+pub(crate) struct SetArgs {
     /// Integration name.
     #[arg(value_enum)]
     pub(super) integration: Name,
@@ -82,7 +84,7 @@ pub struct SetArgs {
 
 /// Which integration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Name {
+pub(crate) enum Name {
     /// Checkov security scans.
     Checkov,
     /// Rego policy checks.
@@ -113,7 +115,7 @@ pub enum Name {
 
 /// Which integration can be tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Testable {
+pub(crate) enum Testable {
     /// Verify the Slack credentials and send a test message.
     Slack,
     /// Verify the Infracost API key.
@@ -194,12 +196,13 @@ async fn test(app: &App, integration: Testable, no_wait: bool) -> anyhow::Result
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outcome> {
     match command {
         IntegrationCommand::Show { integration } => {
             let found = app.client.call(integration.calls().get, []).send().await?;
             show(app, &found)
         }
+        IntegrationCommand::List => list(app).await,
         IntegrationCommand::Test { integration, no_wait } => test(app, integration, no_wait).await,
         IntegrationCommand::Set(set) => {
             let calls = set.integration.calls();
@@ -219,7 +222,7 @@ pub async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outco
     }
 }
 
-pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
+async fn list(app: &App) -> anyhow::Result<Outcome> {
     let named = |one: &Name| Some((one.to_possible_value()?.get_name().to_owned(), *one));
     list_as(app, Name::value_variants().iter().filter_map(named)).await
 }

@@ -17,7 +17,7 @@ use crate::outcome::Outcome;
 
 /// `plumb inventory …`
 #[derive(Debug, Subcommand)]
-pub enum InventoryCommand {
+pub(crate) enum InventoryCommand {
     /// Show asset counts by class, the codification percentage and any stale scans.
     Summary(Filters),
     /// List cloud assets, most recently discovered first.
@@ -51,7 +51,7 @@ Exit codes: 0 all scans completed, 1 a scan failed.")]
 
 /// `plumb inventory list`
 #[derive(Debug, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     #[command(flatten)]
     filters: Filters,
     #[command(flatten)]
@@ -59,7 +59,7 @@ pub struct ListArgs {
 }
 
 /// Runs a `plumb inventory` command.
-pub async fn run(app: &App, command: InventoryCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: InventoryCommand) -> anyhow::Result<Outcome> {
     match command {
         InventoryCommand::Summary(filters) => {
             let query = filters.resolve(app).await?;

@@ -11,7 +11,7 @@ use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 
 /// `plumb admin issuer-keys`
-pub async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
     let keys = app.client.call(routes::LIST_ISSUER_KEYS, []).page(&page).send().await?;
     let now = Utc::now();
     let table = Table::new(&["KEY", "STATUS", "CREATED", "PUBLISHED"]);
@@ -27,7 +27,7 @@ pub async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
 }
 
 /// `plumb admin rotate-issuer-key`
-pub async fn rotate(app: &App, at_once: bool) -> anyhow::Result<Outcome> {
+pub(crate) async fn rotate(app: &App, at_once: bool) -> anyhow::Result<Outcome> {
     let call =
         app.client.call(routes::ROTATE_ISSUER_KEY, []).body(json!({ "at_once": at_once })).creates(None);
     app.show(&call.send().await?, |screen, rotated: RotatedIssuerKey| match rotated.signing {

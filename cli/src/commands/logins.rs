@@ -32,7 +32,7 @@ Examples:
   pass show plumbline | plumb login --email you@example.com --password-stdin
   pass show plumbline-key | plumb login --api-key-stdin"
 )]
-pub struct LoginArgs {
+pub(crate) struct LoginArgs {
     /// Email address for password sign-in (default: prompt for it).
     #[arg(long, env = "PLUMB_EMAIL", value_name = "ADDRESS")]
     email: Option<String>,
@@ -48,7 +48,7 @@ pub struct LoginArgs {
 }
 
 /// Signs in and keeps the session, or the key.
-pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
     let server = app.server();
     if server.is_readable_on_the_way() {
         app.screen.warn(&format!("{server} does not use HTTPS; your credentials are sent unencrypted"));

@@ -23,15 +23,12 @@ pub(crate) const API_KEYS: Lookup = Lookup::named("API key", routes::LIST_API_KE
 pub(crate) const TRUST_RULES: Lookup = Lookup::named("trust rule", routes::LIST_CI_TRUST_RULES);
 pub(crate) const SCHEDULES: Lookup =
     Lookup { hint: "Also its name, or WORKSPACE:NAME", ..Lookup::named("schedule", routes::LIST_SCHEDULES) };
-pub(crate) const ACCEPTED_NOTICES: Lookup =
-    Lookup::unnamed("accepted warning", routes::LIST_ACCEPTED_NOTICES);
 pub(crate) const CHANGELOG: Lookup = Lookup::unnamed("changelog item", routes::LIST_CHANGELOG);
 pub(crate) const EXCEPTIONS: Lookup = Lookup::unnamed("exception", routes::LIST_EXCEPTIONS);
 pub(crate) const GRANTS: Lookup = Lookup::unnamed("grant", routes::LIST_GRANTS);
 pub(crate) const IGNORE_RULES: Lookup = Lookup::unnamed("ignore rule", routes::LIST_IGNORE_RULES);
 pub(crate) const REHEARSALS: Lookup = Lookup::unnamed("rehearsal", routes::LIST_REHEARSALS);
 pub(crate) const SESSIONS: Lookup = Lookup::unnamed("session", routes::LIST_SESSIONS);
-pub(crate) const WAIVERS: Lookup = Lookup::unnamed("waiver", routes::LIST_WAIVERS);
 
 /// A kind of object that has a list of its own.
 pub(crate) struct Lookup {

@@ -18,7 +18,7 @@ const INVITE_VARIABLE: &str = "PLUMB_INVITE_TOKEN";
 /// `plumb password`
 #[derive(Debug, Args)]
 #[command(after_help = "Changing your password ends your other sessions.")]
-pub struct PasswordArgs {
+pub(crate) struct PasswordArgs {
     /// Read the current password from the first line of stdin and the new one from the second.
     #[arg(long)]
     password_stdin: bool,
@@ -30,14 +30,14 @@ pub struct PasswordArgs {
     after_help = "Prompts for the invitation token and a new password, unless you pass --stdin or set PLUMB_INVITE_TOKEN and
 PLUMB_NEW_PASSWORD."
 )]
-pub struct AcceptInviteArgs {
+pub(crate) struct AcceptInviteArgs {
     /// Read the invitation token from the first line of stdin and the new password from the second.
     #[arg(long)]
     stdin: bool,
 }
 
 /// Changes the password of who is signed in.
-pub async fn change(app: &App, args: &PasswordArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn change(app: &App, args: &PasswordArgs) -> anyhow::Result<Outcome> {
     let current = secret("Current password", "PLUMB_PASSWORD", args.password_stdin)?;
     let body = json!({ "current_password": current, "new_password": new(args.password_stdin)? });
     app.client.call(routes::CHANGE_PASSWORD, []).body(body).send().await?;
@@ -45,14 +45,14 @@ pub async fn change(app: &App, args: &PasswordArgs) -> anyhow::Result<Outcome> {
 }
 
 /// Sets the first password of somebody who was invited.
-pub async fn accept_invite(app: &App, args: &AcceptInviteArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn accept_invite(app: &App, args: &AcceptInviteArgs) -> anyhow::Result<Outcome> {
     let token = secret("Invitation token", INVITE_VARIABLE, args.stdin)?;
     app.client.accept_invite(token.trim(), &new(args.stdin)?).await?;
     app.say(&format!("Your password is set. Sign in: plumb login --server {}", app.server()))
 }
 
 /// A new password: a line of stdin if that is asked for, else from the environment, else asked for twice.
-pub fn new(from_stdin: bool) -> anyhow::Result<String> {
+pub(crate) fn new(from_stdin: bool) -> anyhow::Result<String> {
     if let Some(password) = without_asking(NEW_VARIABLE, from_stdin)? {
         return Ok(password);
     }

@@ -27,7 +27,7 @@ const SAMPLE_RUN: &str =
 
 /// `plumb policy …`
 #[derive(Debug, Subcommand)]
-pub enum PolicyCommand {
+pub(crate) enum PolicyCommand {
     /// List policies, including the bundled ones, and whether runs evaluate them.
     List {
         #[command(flatten)]
@@ -83,7 +83,7 @@ pub enum PolicyCommand {
 
 /// What can be said about a policy beside its text.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Path of the Rego file with the policy's unit tests.
     #[arg(long, value_name = "FILE")]
     tests: Option<PathBuf>,
@@ -100,7 +100,7 @@ pub struct Fields {
 
 /// What to evaluate over what.
 #[derive(Debug, Args)]
-pub struct TestArgs {
+pub(crate) struct TestArgs {
     /// ID or short ID of the run whose plan to evaluate. Its sensitive values are redacted.
     #[arg(long, value_name = "RUN", required_unless_present = "plan", conflicts_with = "plan")]
     run: Option<Uuid>,
@@ -159,7 +159,7 @@ impl Applicability {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: PolicyCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: PolicyCommand) -> anyhow::Result<Outcome> {
     match command {
         PolicyCommand::List { page } => listing::list(app, page).await,
         PolicyCommand::Show { policy, number } => show(app, &policy, number).await,

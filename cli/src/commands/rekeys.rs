@@ -11,7 +11,7 @@ use crate::output::{Screen, Table};
 
 /// How to look at it.
 #[derive(Debug, ClapArgs)]
-pub struct RekeyArgs {
+pub(crate) struct RekeyArgs {
     /// Show the progress of the latest job without starting one.
     #[arg(long)]
     status: bool,
@@ -21,7 +21,7 @@ pub struct RekeyArgs {
 }
 
 /// `plumb admin rekey`
-pub async fn run(app: &App, args: &RekeyArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, args: &RekeyArgs) -> anyhow::Result<Outcome> {
     let mut job = if args.status { get(app).await? } else { begin(app).await? };
     if args.follow {
         job = follow(app, job).await?;

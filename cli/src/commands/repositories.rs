@@ -3,7 +3,7 @@
 pub(super) mod connect;
 mod find;
 mod pull_requests;
-pub(crate) mod rules;
+mod rules;
 
 use anyhow::Context as _;
 use chrono::Utc;
@@ -25,7 +25,7 @@ pub(super) use find::{find_id_or_only, parse_url};
 
 /// `plumb repo …`
 #[derive(Debug, Subcommand)]
-pub enum RepoCommand {
+pub(crate) enum RepoCommand {
     /// Let a repository's pushes and pull requests start runs, and register its webhook (admin only).
     Connect(connect::ConnectArgs),
     /// List the repositories that workspaces use.
@@ -63,15 +63,23 @@ pub enum RepoCommand {
         #[arg(value_parser = clap::value_parser!(i64).range(1..))]
         number: i64,
     },
+    /// Manage the rules that create workspaces for new directories, or ignore directories.
+    Rule {
+        /// Repository ID, URL or OWNER/NAME (default: the only repository).
+        #[arg(long, global = true)]
+        repo: Option<String>,
+        #[command(subcommand)]
+        command: rules::RuleCommand,
+    },
 }
 
 /// `plumb repo update`
 #[derive(Debug, Args)]
-pub struct EditArgs {
+pub(crate) struct EditArgs {
     /// Repository ID, URL or OWNER/NAME.
     repo: String,
     /// Product that hosts the repository.
-    #[arg(long = "git-host", alias = "forge", value_enum, value_name = "PRODUCT")]
+    #[arg(long = "git-host", value_enum, value_name = "PRODUCT")]
     forge: Option<Forge>,
     /// Git credential for the Git host's API.
     #[arg(long, value_name = "NAME_OR_ID")]
@@ -144,7 +152,7 @@ impl Forge {
 }
 
 /// Runs a `plumb repo` command.
-pub async fn run(app: &App, command: RepoCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: RepoCommand) -> anyhow::Result<Outcome> {
     match command {
         RepoCommand::Connect(args) => connect::run(app, &args).await,
         RepoCommand::List { page } => list(app, &page).await,
@@ -154,6 +162,7 @@ pub async fn run(app: &App, command: RepoCommand) -> anyhow::Result<Outcome> {
         RepoCommand::Deliveries { repo, page } => deliveries(app, repo.as_deref(), &page).await,
         RepoCommand::Pulls(args) => pull_requests::list(app, &args).await,
         RepoCommand::Pull { repo, number } => pull_requests::show(app, &repo, number).await,
+        RepoCommand::Rule { repo, command } => rules::run(app, repo.as_deref(), command).await,
     }
 }
 

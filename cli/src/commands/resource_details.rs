@@ -22,14 +22,10 @@ use crate::output::{Screen, Table, Tone, ago, facts};
 #[command(name = "resource")]
 pub(crate) enum ResourceCommand {
     /// List or search the resources in the current state of one workspace, or of all.
-    #[command(
-        mut_arg("query", |arg| arg.long("search").short('s').value_name("TEXT").num_args(1).display_order(0)),
-        mut_arg("workspace", |arg| arg.long(None::<&'static str>).help("Workspace name or ID (default: all workspaces)")),
-        after_help = "Examples:
+    #[command(after_help = "Examples:
   plumb resource list web-prod
   plumb resource list --type aws_instance --provider aws
-  plumb resource list --search i-0123456789abcdef0"
-    )]
+  plumb resource list --search i-0123456789abcdef0")]
     List(SearchArgs),
     /// Show a resource's attributes and dependencies. Secrets are masked, and the read is audited.
     Show(ResourceArgs),

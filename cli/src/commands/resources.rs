@@ -16,17 +16,17 @@ use crate::output::{Screen, Table, Tone};
 
 /// `plumb resource list`
 #[derive(Debug, Args)]
-pub struct SearchArgs {
+pub(crate) struct SearchArgs {
     /// Search term; repeat for more. Each must appear in the resource's address, ID, ARN, provider or names.
-    query: Vec<String>,
+    #[arg(long, short, value_name = "TEXT")]
+    search: Vec<String>,
     /// Filter by resource type, such as aws_instance.
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<String>,
     /// Filter by provider, such as aws or hashicorp/aws.
     #[arg(long)]
     provider: Option<String>,
-    /// Filter by workspace (name or ID).
-    #[arg(long)]
+    /// Workspace name or ID (default: all workspaces).
     workspace: Option<String>,
     #[command(flatten)]
     page: PageArgs,
@@ -37,7 +37,7 @@ pub struct SearchArgs {
 #[command(after_help = "Examples:
   plumb output web-prod
   plumb output web-prod url")]
-pub struct OutputsArgs {
+pub(crate) struct OutputsArgs {
     /// Workspace name or ID.
     workspace: String,
     /// Print only the value of this output: a string as it is, and other types as JSON.
@@ -61,7 +61,7 @@ struct Listed {
 /// Searches the newest states.
 pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcome> {
     let workspace_id = workspaces::find_optional_id(app, args.workspace.as_deref()).await?;
-    let words = args.query.join(" ");
+    let words = args.search.join(" ");
     let call = app.client.call(routes::SEARCH_RESOURCES, []);
     let call = call.query("q", (!words.is_empty()).then_some(words)).query("type", args.kind);
     let call = call.query("provider", args.provider).query("workspace_id", workspace_id);

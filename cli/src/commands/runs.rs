@@ -34,7 +34,7 @@ use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
-pub use follow::{Follow, Logs, finish};
+pub(crate) use follow::{Follow, Logs, finish};
 pub(super) use follow::{outcome_of, until_settled};
 pub(super) use notices::Review;
 pub(super) use trigger::{follow_started, secret, started};
@@ -53,8 +53,8 @@ Examples:
   plumb run plan web-prod --json | jq .plan_summary";
 
 /// `plumb run …`
-#[derive(Debug, Subcommand)]
-pub enum RunCommand {
+#[derive(Subcommand)]
+pub(crate) enum RunCommand {
     /// Start a plan-only run to preview changes. It does not wait for other runs.
     #[command(after_help = FOLLOWS)]
     Plan(trigger::TriggerArgs),
@@ -126,17 +126,24 @@ pub enum RunCommand {
     Promote {
         /// ID or short ID of the plan-only run.
         run: Uuid,
+        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
+        #[arg(long)]
+        allow_destroy: bool,
         /// Print the new run and exit without waiting for it.
         #[arg(long)]
         no_wait: bool,
     },
     /// Plan again: start a new run with the same command, branch, variables and options as a finished run.
+    #[command(visible_alias = "retry")]
     Repeat {
         /// ID or short ID of the finished run.
         run: Uuid,
         /// Use the original run's commit (default: the latest commit on its branch).
         #[arg(long)]
         same_commit: bool,
+        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
+        #[arg(long)]
+        allow_destroy: bool,
         /// Print the new run and exit without waiting for it.
         #[arg(long)]
         no_wait: bool,
@@ -181,11 +188,15 @@ them again. Import them, then run `plumb workspace unblock`."
         #[arg(long, short, value_name = "FILE", default_value = "-")]
         output: PathBuf,
     },
+    /// Review a run's plan and approve it.
+    Approve(approvals::ApproveArgs),
+    /// Reject a run's plan.
+    Reject(approvals::RejectArgs),
 }
 
 /// Which runs.
 #[derive(Debug, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Filter by workspace (name or ID).
     #[arg(long, short)]
     workspace: Option<String>,
@@ -210,58 +221,8 @@ pub struct ListArgs {
     page: PageArgs,
 }
 
-#[derive(Subcommand)]
-pub(crate) enum Added {
-    /// Review a run's plan and approve it.
-    Approve(approvals::ApproveArgs),
-    /// Reject a run's plan.
-    Reject(approvals::RejectArgs),
-    Promote {
-        /// ID or short ID of the plan-only run.
-        run: Uuid,
-        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
-        #[arg(long)]
-        allow_destroy: bool,
-        /// Print the new run and exit without waiting for it.
-        #[arg(long)]
-        no_wait: bool,
-    },
-    #[command(visible_alias = "retry")]
-    Repeat {
-        /// ID or short ID of the finished run.
-        run: Uuid,
-        /// Use the original run's commit (default: the latest commit on its branch).
-        #[arg(long)]
-        same_commit: bool,
-        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
-        #[arg(long)]
-        allow_destroy: bool,
-        /// Print the new run and exit without waiting for it.
-        #[arg(long)]
-        no_wait: bool,
-    },
-}
-
-impl Added {
-    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        let (route, run, same_commit, allow_destroy, no_wait) = match self {
-            Self::Approve(args) => return Box::pin(approvals::approve(app, &args)).await,
-            Self::Reject(args) => return approvals::reject(app, &args).await,
-            Self::Promote { run, allow_destroy, no_wait } => {
-                (routes::PROMOTE_RUN, run, None, allow_destroy, no_wait)
-            }
-            Self::Repeat { run, same_commit, allow_destroy, no_wait } => {
-                (routes::REPEAT_RUN, run, Some(same_commit), allow_destroy, no_wait)
-            }
-        };
-        let fields = json!({ "at_same_commit": same_commit, "allow_destroy": allow_destroy.then_some(true) });
-        let call = app.client.call(route, [&run.to_string()]).fields(fields).creates(None);
-        trigger::started(app, &call.send().await?, no_wait).await
-    }
-}
-
 /// Runs one of them.
-pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
     match command {
         RunCommand::Plan(args) => trigger::trigger(app, "plan", &args).await,
         RunCommand::Apply(args) => trigger::trigger(app, "apply", &args).await,
@@ -286,12 +247,19 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             let text = format!("Released run {run}. Follow it: plumb run logs {run} --follow");
             app.report(&released, &app.named(&text).await)
         }
-        RunCommand::Promote { run, no_wait } => {
-            Added::Promote { run, allow_destroy: false, no_wait }.run(app).await
+        RunCommand::Promote { run, allow_destroy, no_wait } => {
+            let fields = json!({ "allow_destroy": allow_destroy.then_some(true) });
+            let call = app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).fields(fields);
+            started(app, &call.creates(None).send().await?, no_wait).await
         }
-        RunCommand::Repeat { run, same_commit, no_wait } => {
-            Added::Repeat { run, same_commit, allow_destroy: false, no_wait }.run(app).await
+        RunCommand::Repeat { run, same_commit, allow_destroy, no_wait } => {
+            let fields =
+                json!({ "at_same_commit": same_commit, "allow_destroy": allow_destroy.then_some(true) });
+            let call = app.client.call(routes::REPEAT_RUN, [&run.to_string()]).fields(fields);
+            started(app, &call.creates(None).send().await?, no_wait).await
         }
+        RunCommand::Approve(args) => Box::pin(approvals::approve(app, &args)).await,
+        RunCommand::Reject(args) => approvals::reject(app, &args).await,
         RunCommand::Variables { run } => {
             let variables = app.client.call(routes::LIST_RUN_VARIABLES, [&run.to_string()]).send().await?;
             app.show(&variables, super::variables::effective)

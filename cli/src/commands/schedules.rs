@@ -16,7 +16,7 @@ use crate::output::{Table, ago};
 
 /// `plumb schedule …`
 #[derive(Debug, Subcommand)]
-pub enum ScheduleCommand {
+pub(crate) enum ScheduleCommand {
     /// List schedules with their next run time and last result.
     List {
         /// Filter by workspace (name or ID).
@@ -38,6 +38,9 @@ pub enum ScheduleCommand {
     Pause {
         /// Schedule ID.
         id: Uuid,
+        /// Skip the confirmation prompt, which appears only at a terminal and if applies are held.
+        #[arg(long, short)]
+        yes: bool,
     },
     /// Resume a paused schedule from its next scheduled time.
     Resume {
@@ -48,22 +51,12 @@ pub enum ScheduleCommand {
     Delete {
         /// Schedule ID.
         id: Uuid,
+        /// Skip the confirmation prompt, which appears only at a terminal.
+        #[arg(long, short)]
+        yes: bool,
     },
 }
 
-/// The types of scheduled runs up to release 0.4.0.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
-#[serde(rename_all = "snake_case")]
-pub enum Scheduled {
-    /// Preview changes with a plan-only run.
-    Plan,
-    /// Check for changes made outside Terraform.
-    Drift,
-    /// Plan the destruction of all resources. Applying it requires approval.
-    Destroy,
-}
-
-/// Replaces [`Scheduled`], which is released and so cannot grow.
 #[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
 enum RunType {
@@ -79,7 +72,7 @@ enum RunType {
 
 /// A new schedule.
 #[derive(Debug, Args)]
-pub struct CreateArgs {
+pub(crate) struct CreateArgs {
     /// Workspace name or ID.
     workspace: String,
     /// Name of the schedule.
@@ -100,7 +93,7 @@ pub struct CreateArgs {
 
 /// What changes.
 #[derive(Debug, Args)]
-pub struct EditArgs {
+pub(crate) struct EditArgs {
     /// Schedule ID.
     id: Uuid,
     /// New name of the schedule.
@@ -164,43 +157,8 @@ impl Schedule {
     }
 }
 
-#[derive(Subcommand)]
-pub(crate) enum Added {
-    Pause {
-        /// Schedule ID.
-        id: Uuid,
-        /// Skip the confirmation prompt, which appears only at a terminal and if applies are held.
-        #[arg(long, short)]
-        yes: bool,
-    },
-    Delete {
-        /// Schedule ID.
-        id: Uuid,
-        /// Skip the confirmation prompt, which appears only at a terminal.
-        #[arg(long, short)]
-        yes: bool,
-    },
-}
-
-impl Added {
-    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        let (is_declined, command) = match self {
-            Self::Pause { id, yes } => (
-                Change::StopSchedule(&id.to_string()).is_declined(app, yes).await?,
-                ScheduleCommand::Pause { id },
-            ),
-            Self::Delete { id, yes } => {
-                Change::StopSchedule(&id.to_string()).name_runs(app).await;
-                let question = format!("Delete schedule {id}?");
-                (app.declines_at_terminal(yes, &question).await?, ScheduleCommand::Delete { id })
-            }
-        };
-        if is_declined { Ok(Outcome::Failed) } else { run(app, command).await }
-    }
-}
-
 /// Runs one of them.
-pub async fn run(app: &App, command: ScheduleCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: ScheduleCommand) -> anyhow::Result<Outcome> {
     match command {
         ScheduleCommand::List { workspace, page } => list(app, workspace, page).await,
         ScheduleCommand::Create(args) => {
@@ -222,9 +180,18 @@ pub async fn run(app: &App, command: ScheduleCommand) -> anyhow::Result<Outcome>
             });
             edit(app, args.id, require_changes(given(body))?).await
         }
-        ScheduleCommand::Pause { id } => edit(app, id, json!({ "enabled": false })).await,
+        ScheduleCommand::Pause { id, yes } => {
+            if Change::StopSchedule(&id.to_string()).is_declined(app, yes).await? {
+                return Ok(Outcome::Failed);
+            }
+            edit(app, id, json!({ "enabled": false })).await
+        }
         ScheduleCommand::Resume { id } => edit(app, id, json!({ "enabled": true })).await,
-        ScheduleCommand::Delete { id } => {
+        ScheduleCommand::Delete { id, yes } => {
+            Change::StopSchedule(&id.to_string()).name_runs(app).await;
+            if app.declines_at_terminal(yes, &format!("Delete schedule {id}?")).await? {
+                return Ok(Outcome::Failed);
+            }
             app.client.call(routes::DELETE_SCHEDULE, [&id.to_string()]).send().await?;
             app.say("Deleted the schedule.")
         }

@@ -14,7 +14,7 @@ use crate::output::{Table, ago, facts};
 
 /// `plumb logout`
 #[derive(Debug, Args)]
-pub struct LogoutArgs {
+pub(crate) struct LogoutArgs {
     /// End your sessions on all machines.
     #[arg(long)]
     everywhere: bool,
@@ -22,7 +22,7 @@ pub struct LogoutArgs {
 
 /// `plumb session …`
 #[derive(Debug, Subcommand)]
-pub enum SessionCommand {
+pub(crate) enum SessionCommand {
     /// List your sessions, newest first.
     List {
         #[command(flatten)]
@@ -37,7 +37,7 @@ pub enum SessionCommand {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> {
     match command {
         SessionCommand::List { page } => {
             let sessions = app.client.call(routes::LIST_SESSIONS, []).page(&page).send().await?;
@@ -63,7 +63,7 @@ pub async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> 
 }
 
 /// Ends the session, or every session.
-pub async fn logout(app: &App, args: &LogoutArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn logout(app: &App, args: &LogoutArgs) -> anyhow::Result<Outcome> {
     let was_signed_in = app.client.sign_out(args.everywhere).await?;
     let place = if args.everywhere { " on every machine" } else { "" };
     let text = if was_signed_in { "Signed out of" } else { "Not signed in to" };
@@ -71,7 +71,7 @@ pub async fn logout(app: &App, args: &LogoutArgs) -> anyhow::Result<Outcome> {
 }
 
 /// Who is signed in, with which roles.
-pub async fn whoami(app: &App) -> anyhow::Result<Outcome> {
+pub(crate) async fn whoami(app: &App) -> anyhow::Result<Outcome> {
     if !app.client.has_session() {
         return describe_key(app).await;
     }

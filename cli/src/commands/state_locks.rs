@@ -1,7 +1,6 @@
 //! The lock of a workspace's state.
 
 use chrono::Utc;
-use clap::Subcommand;
 use serde_json::Value;
 
 use super::workspaces;
@@ -15,48 +14,21 @@ pub(super) const RELEASE_HELP: &str =
     "The lock holder may still be writing. State written after the release is quarantined, not lost:
 see plumb state quarantine list WORKSPACE.";
 
-/// `plumb lock show` and `plumb lock release`, the earlier names of two `plumb state` commands.
-#[derive(Debug, Subcommand)]
-pub enum LockCommand {
-    /// Show who holds a workspace's state lock.
-    #[command(hide = true)]
-    Show {
-        /// Workspace name or ID.
-        workspace: String,
-    },
-    /// Force-release a state lock (admin only). Fails if the executor that holds the lock may still be running.
-    #[command(hide = true, after_help = RELEASE_HELP)]
-    Release {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Skip the confirmation prompt.
-        #[arg(long, visible_alias = "yes")]
-        force: bool,
-    },
-}
-
-/// Runs one of them.
-pub async fn run(app: &App, command: LockCommand) -> anyhow::Result<Outcome> {
-    match command {
-        LockCommand::Show { workspace } => {
-            let id = workspaces::find_id(app, &workspace).await?;
-            let lock = app.client.call(routes::GET_STATE_LOCK, [&id]).send().await?;
-            app.show(&lock, |screen, lock: StateLock| screen.print(&describe(app, &lock)))
-        }
-        LockCommand::Release { workspace, force } => release(app, &workspace, force, "--force").await,
-    }
-}
-
-/// Breaks the lock; asks before, unless `flag` was given.
-pub(super) async fn release(app: &App, workspace: &str, force: bool, flag: &str) -> anyhow::Result<Outcome> {
+pub(super) async fn show(app: &App, workspace: &str) -> anyhow::Result<Outcome> {
     let id = workspaces::find_id(app, workspace).await?;
-    if !force {
+    let lock = app.client.call(routes::GET_STATE_LOCK, [&id]).send().await?;
+    app.show(&lock, |screen, lock: StateLock| screen.print(&describe(app, &lock)))
+}
+
+pub(super) async fn release(app: &App, workspace: &str, yes: bool) -> anyhow::Result<Outcome> {
+    let id = workspaces::find_id(app, workspace).await?;
+    if !yes {
         let lock: StateLock = app.client.call(routes::GET_STATE_LOCK, [&id]).send().await?.read()?;
         app.screen.note(&describe(app, &lock));
         if !lock.held {
             return Ok(Outcome::Done);
         }
-        if !confirm("Force-release this lock?", flag).await? {
+        if !confirm("Force-release this lock?", "--yes").await? {
             app.screen.note("The lock was not released.");
             return Ok(Outcome::Failed);
         }

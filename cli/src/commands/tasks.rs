@@ -15,7 +15,7 @@ use crate::output::{Screen, Table, ago, facts};
 
 /// `plumb tasks …`
 #[derive(Debug, Subcommand)]
-pub enum TaskCommand {
+pub(crate) enum TaskCommand {
     /// List background tasks, newest first.
     List {
         /// Filter by status: queued, running, done, dead (failed permanently), cancelled or superseded.
@@ -43,7 +43,7 @@ pub enum TaskCommand {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: TaskCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: TaskCommand) -> anyhow::Result<Outcome> {
     match command {
         TaskCommand::List { status, kind, subject, page } => {
             let call = app.client.call(routes::LIST_TASKS, []);
@@ -68,14 +68,14 @@ pub async fn run(app: &App, command: TaskCommand) -> anyhow::Result<Outcome> {
 
 /// The answer to what starts a task: its id under one of two names.
 #[derive(Debug, Deserialize)]
-pub struct Started {
+pub(crate) struct Started {
     task_id: Option<String>,
     id: Option<String>,
 }
 
 impl Started {
     /// The task's id; empty if the server did not say.
-    pub fn id(&self) -> &str {
+    pub(crate) fn id(&self) -> &str {
         self.task_id.as_deref().or(self.id.as_deref()).unwrap_or_default()
     }
 }
@@ -88,12 +88,12 @@ pub(super) fn show_started(app: &App, started: &Document) -> anyhow::Result<Outc
 }
 
 /// Waits for a short task and gives the document of its end; a task that did not work is an error.
-pub async fn wait(app: &App, started: &Document, doing: &str) -> anyhow::Result<(Document, Task)> {
+pub(crate) async fn wait(app: &App, started: &Document, doing: &str) -> anyhow::Result<(Document, Task)> {
     poll(app, started, doing, true).await
 }
 
 /// Like [`wait`], but a failed attempt is an error even if the server retries the task.
-pub async fn wait_for_first_attempt(
+pub(crate) async fn wait_for_first_attempt(
     app: &App,
     started: &Document,
     doing: &str,

@@ -51,7 +51,7 @@ Examples:
 
 Exits with Terraform's exit code, or with 1 if Terraform succeeded but the state upload failed."
 )]
-pub struct TerraformArgs {
+pub(crate) struct TerraformArgs {
     /// Workspace name or ID.
     #[arg(env = "PLUMB_WORKSPACE")]
     workspace: Option<String>,
@@ -70,7 +70,7 @@ pub struct TerraformArgs {
 }
 
 /// Runs it.
-pub async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
     let name = match args.workspace {
         None => choose_workspace(app, None).await?,
         given => given,

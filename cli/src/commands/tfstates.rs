@@ -1,7 +1,6 @@
 //! Terraform state.
 
-pub(crate) mod exports;
-pub(crate) mod pulls;
+mod exports;
 mod push;
 
 use std::path::PathBuf;
@@ -11,20 +10,21 @@ use clap::Subcommand;
 use plumbline_core::formats::text::shell_word;
 use uuid::Uuid;
 
-use super::{resources, state_locks, workspaces};
+use super::{state_locks, workspaces};
+use crate::api::routes::{self, Route};
 use crate::api::views::{QuarantinedState, StateDiff, StateVersion};
-use crate::api::{Page, routes, save};
+use crate::api::{Page, save};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, bytes, confirm, facts};
 
 /// `plumb state …`
-#[derive(Debug, Subcommand)]
-pub enum StateCommand {
+#[derive(Subcommand)]
+pub(crate) enum StateCommand {
     /// List the versions of a workspace's state, newest first.
-    #[command(name = "versions", aliases = ["list", "history"])]
-    List {
+    #[command(alias = "history")]
+    Versions {
         /// Workspace name or ID.
         workspace: String,
         #[command(flatten)]
@@ -52,8 +52,8 @@ pub enum StateCommand {
     /// Upload a state file of any size as a workspace's current state.
     Push(push::PushArgs),
     /// Force-release a state lock (admin only). Fails if the executor that holds the lock may still be running.
-    #[command(name = "force-unlock", alias = "rm-lock", after_help = state_locks::RELEASE_HELP)]
-    RmLock {
+    #[command(after_help = state_locks::RELEASE_HELP)]
+    ForceUnlock {
         /// Workspace name or ID.
         workspace: String,
         /// Skip the confirmation prompt.
@@ -71,12 +71,6 @@ pub enum StateCommand {
         #[arg(long, value_name = "ID")]
         against: Option<Uuid>,
     },
-    /// Show a workspace's Terraform outputs. Sensitive values are hidden by default.
-    #[command(hide = true)]
-    Outputs(resources::OutputsArgs),
-    /// Search for resources in the current state of all workspaces.
-    #[command(hide = true)]
-    Search(resources::SearchArgs),
     /// Roll back to an earlier state version. The infrastructure is not changed.
     Rollback {
         /// ID of the state version to restore.
@@ -96,11 +90,27 @@ pub enum StateCommand {
         #[arg(long, short)]
         yes: bool,
     },
+    /// Download every state of a business unit, with the steps to continue without Plumbline.
+    #[command(after_help = exports::HELP)]
+    Export(exports::ExportArgs),
+    /// Download the last state of a deleted workspace, until retention removes it (admin only).
+    PullDeleted {
+        /// ID of the deleted workspace, from `plumb audit list --action workspace.delete`.
+        workspace: Uuid,
+        /// File to write, or `-` for stdout.
+        #[arg(long, short, value_name = "FILE", default_value = "-")]
+        output: PathBuf,
+    },
+    /// Show who holds a workspace's state lock.
+    ShowLock {
+        /// Workspace name or ID.
+        workspace: String,
+    },
 }
 
 /// `plumb state quarantine …`
-#[derive(Debug, Subcommand)]
-pub enum QuarantineCommand {
+#[derive(Subcommand)]
+pub(crate) enum QuarantineCommand {
     /// List the quarantined states of a workspace.
     List {
         /// Workspace name or ID.
@@ -119,12 +129,20 @@ pub enum QuarantineCommand {
         #[arg(long, short)]
         yes: bool,
     },
+    /// Download a quarantined state. It may contain secrets, so access is recorded in the audit log.
+    Pull {
+        /// Quarantined state ID.
+        quarantined: Uuid,
+        /// File to write, or `-` for stdout.
+        #[arg(long, short, value_name = "FILE", default_value = "-")]
+        output: PathBuf,
+    },
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: StateCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: StateCommand) -> anyhow::Result<Outcome> {
     match command {
-        StateCommand::List { workspace, page } => {
+        StateCommand::Versions { workspace, page } => {
             let id = workspaces::find_id(app, &workspace).await?;
             let versions = app.client.call(routes::LIST_STATE_VERSIONS, [&id]).page(&page).send().await?;
             app.look_up(&versions, &["run_id"]).await;
@@ -139,14 +157,17 @@ pub async fn run(app: &App, command: StateCommand) -> anyhow::Result<Outcome> {
         }
         StateCommand::Pull { workspace, version, output } => pull(app, &workspace, version, output).await,
         StateCommand::Push(args) => push::push(app, &args).await,
-        StateCommand::RmLock { workspace, yes } => state_locks::release(app, &workspace, yes, "--yes").await,
+        StateCommand::ForceUnlock { workspace, yes } => state_locks::release(app, &workspace, yes).await,
         StateCommand::Diff { version, against } => {
             let call = app.client.call(routes::DIFF_STATE_VERSION, [&version.to_string()]);
             let diff = call.query("against", against).send().await?;
             app.show(&diff, |screen, diff: StateDiff| print_diff(screen, &diff))
         }
-        StateCommand::Outputs(args) => resources::outputs(app, args).await,
-        StateCommand::Search(args) => resources::search(app, args).await,
+        StateCommand::ShowLock { workspace } => state_locks::show(app, &workspace).await,
+        StateCommand::Export(args) => exports::run(app, args).await,
+        StateCommand::PullDeleted { workspace, output } => {
+            download(app, routes::DOWNLOAD_DELETED_STATE, workspace, output).await
+        }
         StateCommand::Rollback { version, yes } => rollback(app, &version.to_string(), yes).await,
         StateCommand::Quarantine(command) => quarantine(app, command).await,
         StateCommand::AcceptNextLineage { workspace, yes } => {
@@ -177,18 +198,18 @@ async fn pull(app: &App, workspace: &str, version: Option<Uuid>, output: PathBuf
     Ok(Outcome::Done)
 }
 
-/// A quarantined state, with a field that the released view lacks.
-#[derive(serde::Deserialize)]
-struct Quarantined {
-    #[serde(flatten)]
-    state: QuarantinedState,
-    resolution: Option<String>,
+/// Downloads a state that is no version of a workspace.
+async fn download(app: &App, route: Route<1>, id: Uuid, output: PathBuf) -> anyhow::Result<Outcome> {
+    let response = app.client.call(route, [&id.to_string()]).download().await?;
+    let size = i64::try_from(save(response, &output).await?).unwrap_or(i64::MAX);
+    app.screen.note(&format!("Downloaded the state ({}).", bytes(size)));
+    Ok(Outcome::Done)
 }
 
 /// Warns if a quarantined state awaits a decision.
 pub(super) async fn warn_of_quarantine(app: &App, workspace_id: &str, name: &str) {
     let call = app.client.call(routes::LIST_QUARANTINED_STATES, [workspace_id]);
-    if let Ok(Some(_)) = call.find(|one: &Quarantined| one.resolution.is_none()).await {
+    if let Ok(Some(_)) = call.find(|one: &QuarantinedState| one.resolution.is_none()).await {
         app.screen.warn(&format!(
             "A quarantined state may have resources that the current state lacks. See: plumb state quarantine list {}",
             shell_word(name)
@@ -223,7 +244,7 @@ async fn rollback(app: &App, id: &str, yes: bool) -> anyhow::Result<Outcome> {
     })
 }
 
-pub(crate) async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Outcome> {
+async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Outcome> {
     match command {
         QuarantineCommand::List { workspace } => {
             let id = workspaces::find_id(app, &workspace).await?;
@@ -231,7 +252,7 @@ pub(crate) async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow:
             app.look_up(&states, &["run_id"]).await;
             let table = Table::new(&["ID", "SERIAL", "SIZE", "WHEN", "RUN", "REASON", "DECISION"])
                 .shrinking("REASON");
-            app.table(&states, table, "No quarantined states.", |Quarantined { state, resolution }| {
+            app.table(&states, table, "No quarantined states.", |state: QuarantinedState| {
                 let serial = state.serial.map(|serial| serial.to_string()).unwrap_or_default();
                 let when = ago(state.created_at, Utc::now());
                 let run = state.run_id.unwrap_or_default();
@@ -242,9 +263,12 @@ pub(crate) async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow:
                     when,
                     run,
                     state.reason,
-                    resolution.unwrap_or_else(|| "none".into()),
+                    state.resolution.unwrap_or_else(|| "none".into()),
                 ]
             })
+        }
+        QuarantineCommand::Pull { quarantined, output } => {
+            download(app, routes::DOWNLOAD_QUARANTINED_STATE, quarantined, output).await
         }
         QuarantineCommand::Promote { quarantined } => {
             let call = app.client.call(routes::PROMOTE_QUARANTINED_STATE, [&quarantined.to_string()]);

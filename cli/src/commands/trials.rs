@@ -8,7 +8,7 @@ use crate::commands::tasks;
 use crate::outcome::Outcome;
 
 /// Waits for the task that tries them, and tells what it found: `fine` has the lines for what works.
-pub async fn tell(
+pub(crate) async fn tell(
     app: &App,
     started: &Document,
     no_wait: bool,

@@ -22,12 +22,15 @@ use crate::output::{Table, ago, confirm, facts};
 
 /// `plumb user …`
 #[derive(Debug, Subcommand)]
-pub enum UserCommand {
+pub(crate) enum UserCommand {
     /// List the users in your business units. Superadmins see all users.
     List {
         /// Filter by email address.
         #[arg(long, value_name = "ADDRESS")]
         email: Option<String>,
+        /// Filter by text contained in the name or email address.
+        #[arg(long, short, value_name = "TEXT")]
+        search: Option<String>,
         /// Filter by business unit (slug or ID).
         #[arg(long, value_name = "UNIT")]
         unit: Option<String>,
@@ -97,33 +100,16 @@ Example:
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Grant a user a business unit role or superadmin status.
-    #[command(hide = true)]
-    Grant {
-        /// User's email address or ID.
-        user: String,
-        /// Business unit (slug or ID). If you have only one, pass just the role.
-        #[arg(required_unless_present = "superadmin")]
-        unit: Option<String>,
-        /// Role in the business unit.
-        role: Option<Role>,
-        /// Grant superadmin status (superadmin only).
-        #[arg(long)]
-        superadmin: bool,
-    },
-    /// Revoke a user's business unit role or superadmin status.
-    #[command(hide = true)]
-    Revoke {
-        /// User's email address or ID.
-        user: String,
-        /// Business unit (slug or ID; default: your only business unit).
-        unit: Option<String>,
-        /// Revoke superadmin status (superadmin only).
-        #[arg(long)]
-        superadmin: bool,
-    },
     /// End all sessions of a user.
     EndSessions {
+        /// User's email address or ID.
+        user: String,
+    },
+    /// Unlink a user from their identity at the provider, and end their sessions (superadmin only).
+    #[command(
+        after_help = "The next single sign-on with the user's email address gets the account, with its roles, grants and API keys."
+    )]
+    Unlink {
         /// User's email address or ID.
         user: String,
     },
@@ -131,7 +117,7 @@ Example:
 
 /// What somebody new gets.
 #[derive(Debug, Args)]
-pub struct NewUserArgs {
+pub(crate) struct NewUserArgs {
     /// Display name of the user.
     #[arg(long)]
     name: Option<String>,
@@ -146,7 +132,7 @@ pub struct NewUserArgs {
 /// What somebody may do in a business unit.
 #[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
-pub enum Role {
+pub(crate) enum Role {
     /// Read-only access.
     Viewer,
     /// Start and approve runs.
@@ -174,46 +160,6 @@ impl FromStr for Member {
     }
 }
 
-#[derive(Subcommand)]
-pub(crate) enum Added {
-    List {
-        /// Filter by email address.
-        #[arg(long, value_name = "ADDRESS")]
-        email: Option<String>,
-        /// Filter by text contained in the name or email address.
-        #[arg(long, short, value_name = "TEXT")]
-        search: Option<String>,
-        /// Filter by business unit (slug or ID).
-        #[arg(long, value_name = "UNIT")]
-        unit: Option<String>,
-        #[command(flatten)]
-        page: PageArgs,
-    },
-    /// Unlink a user from their identity at the provider, and end their sessions (superadmin only).
-    #[command(
-        after_help = "The next single sign-on with the user's email address gets the account, with its roles, grants and API keys."
-    )]
-    Unlink {
-        /// User's email address or ID.
-        user: String,
-    },
-}
-
-impl Added {
-    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        match self {
-            Self::List { email, search, unit, page } => list(app, email, search, unit, page).await,
-            Self::Unlink { user } => {
-                let id = find_id(app, &user).await?;
-                app.client.call(routes::UNLINK_USER, [&id]).send().await?;
-                app.say(&format!(
-                    "Unlinked {user}. The next single sign-on with that address gets the account."
-                ))
-            }
-        }
-    }
-}
-
 #[derive(Deserialize)]
 struct SignOn {
     signed_on_at: Option<DateTime<Utc>>,
@@ -229,9 +175,9 @@ struct ListedUser {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
     match command {
-        UserCommand::List { email, unit, page } => list(app, email, None, unit, page).await,
+        UserCommand::List { email, search, unit, page } => list(app, email, search, unit, page).await,
         UserCommand::Show { user } => show(app, &user).await,
         UserCommand::Create { email, new, password_stdin } => {
             let password = passwords::new(password_stdin)?;
@@ -266,10 +212,11 @@ pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
             app.client.call(routes::SET_PASSWORD, [&id]).body(body).send().await?;
             app.say(&format!("{user} must change this password when they sign in."))
         }
-        UserCommand::Grant { user, unit, role, superadmin } => {
-            grant(app, &user, unit, role, superadmin).await
+        UserCommand::Unlink { user } => {
+            let id = find_id(app, &user).await?;
+            app.client.call(routes::UNLINK_USER, [&id]).send().await?;
+            app.say(&format!("Unlinked {user}. The next single sign-on with that address gets the account."))
         }
-        UserCommand::Revoke { user, unit, superadmin } => revoke(app, &user, unit, superadmin).await,
         UserCommand::EndSessions { user } => {
             let id = find_id(app, &user).await?;
             app.client.call(routes::END_USER_SESSIONS, [&id]).send().await?;
@@ -355,7 +302,7 @@ async fn invite(app: &App, text: &str, new: &NewUserArgs) -> anyhow::Result<Outc
     })
 }
 
-async fn grant(
+pub(super) async fn set_role(
     app: &App,
     user: &str,
     unit: Option<String>,
@@ -363,21 +310,18 @@ async fn grant(
     superadmin: bool,
 ) -> anyhow::Result<Outcome> {
     let mut body = json!({ "is_superadmin": superadmin.then_some(true) });
-    let member = match (unit, role) {
-        (unit, Some(role)) => Some(Member { unit, role }),
-        (Some(role), None) => {
-            let missing = |_| Usage::error("specify a role: viewer, operator or admin");
-            Some(Member { unit: None, role: Role::from_str(&role, false).map_err(missing)? })
-        }
-        (None, None) => None,
-    };
-    if let Some(Member { unit, role }) = member {
+    if let Some(role) = role {
         body["add_memberships"] = json!([membership(app, unit.as_deref(), role).await?]);
     }
     update(app, user, body).await
 }
 
-async fn revoke(app: &App, user: &str, unit: Option<String>, superadmin: bool) -> anyhow::Result<Outcome> {
+pub(super) async fn delete_role(
+    app: &App,
+    user: &str,
+    unit: Option<String>,
+    superadmin: bool,
+) -> anyhow::Result<Outcome> {
     let mut body = json!({ "is_superadmin": superadmin.then_some(false) });
     if unit.is_some() || !superadmin {
         body["remove_memberships"] = json!([business_units::find_or_only(app, unit.as_deref()).await?.id]);

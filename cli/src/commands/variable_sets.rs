@@ -14,7 +14,7 @@ use crate::output::{Table, facts};
 
 /// `plumb variable-set …`
 #[derive(Debug, Subcommand)]
-pub enum VariableSetCommand {
+pub(crate) enum VariableSetCommand {
     /// List variable sets.
     List {
         #[command(flatten)]
@@ -68,7 +68,7 @@ pub enum VariableSetCommand {
 
 /// What can be said about a set.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Description; an empty string removes it.
     #[arg(long)]
     description: Option<String>,
@@ -90,7 +90,7 @@ impl Fields {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: VariableSetCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: VariableSetCommand) -> anyhow::Result<Outcome> {
     match command {
         VariableSetCommand::List { page } => list(app, page).await,
         VariableSetCommand::Show { set } => show(app, &set).await,

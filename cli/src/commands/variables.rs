@@ -1,7 +1,7 @@
 //! Terraform and environment variables of the business unit, of variable sets and of workspaces.
 
 pub(crate) mod checks;
-pub(crate) mod import;
+mod import;
 mod prompt;
 
 use std::io::{IsTerminal as _, Read as _};
@@ -32,7 +32,7 @@ const ENV: &str = "env";
 
 /// `plumb var …`
 #[derive(Debug, Subcommand)]
-pub enum VariableCommand {
+pub(crate) enum VariableCommand {
     /// List variables of the business unit, or of one workspace or variable set.
     List {
         #[command(flatten)]
@@ -75,11 +75,13 @@ Examples:
         /// Workspace name or ID.
         workspace: String,
     },
+    /// Import a .tfvars, .tfvars.json or .env file. Shows the changes first.
+    Import(import::ImportArgs),
 }
 
 /// Whose variables; without either, the business unit's.
 #[derive(Debug, Args)]
-pub struct OwnerArgs {
+pub(crate) struct OwnerArgs {
     /// Use the variables of this workspace (name or ID) instead of the business unit's.
     #[arg(long, short, conflicts_with = "variable_set")]
     workspace: Option<String>,
@@ -93,7 +95,7 @@ pub struct OwnerArgs {
 
 /// What to set.
 #[derive(Debug, Args)]
-pub struct SetArgs {
+pub(crate) struct SetArgs {
     /// Name of the Terraform variable, or with --env of the environment variable. For a chart value, helm: and its path.
     /// For a secret file whose path the variable holds, file: and the name.
     key: String,
@@ -135,13 +137,14 @@ impl SetArgs {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: VariableCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: VariableCommand) -> anyhow::Result<Outcome> {
     match command {
         VariableCommand::List { owner, page } => {
             let owner = Owner::find(app, &owner, false).await?;
             let document = owner.list(app).page(&page).send().await?;
             app.show(&document, table)
         }
+        VariableCommand::Import(args) => import::run(app, args).await,
         VariableCommand::Set(args) => set(app, &args).await,
         VariableCommand::Delete { key, env, owner, yes } => {
             delete(app, Name { key: &key, is_env: env }, &owner, yes).await

@@ -22,7 +22,7 @@ const CLEAR: &[u8] = b"\x1b[2J\x1b[H";
 
 /// Whether to go on looking.
 #[derive(Clone, Copy, Debug, Args)]
-pub struct Watch {
+pub(crate) struct Watch {
     /// Keep refreshing the output until you press Ctrl-C.
     #[arg(long, short)]
     watch: bool,

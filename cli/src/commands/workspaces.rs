@@ -1,27 +1,27 @@
 //! Workspaces.
 
 pub(crate) mod adopt;
-pub(crate) mod assign;
-pub(crate) mod aws_profiles;
-pub(crate) mod backends;
+mod assign;
+mod aws_profiles;
+mod backends;
 pub(super) mod candidates;
 mod create;
 pub(crate) mod default_branch;
 pub(crate) mod files;
 mod find;
 pub(super) mod git;
-pub(crate) mod identity_tokens;
+mod identity_tokens;
 pub(super) mod import;
 pub(crate) mod locks;
 pub(super) mod needs;
 pub(super) mod opt_in;
-pub(crate) mod overview;
-pub(crate) mod profiles;
+mod overview;
+mod profiles;
 mod promote;
 mod share;
 pub(crate) mod state_checks;
 mod status;
-pub(crate) mod unblock;
+mod unblock;
 pub(crate) mod verdicts;
 mod view;
 pub(super) mod writes;
@@ -37,14 +37,13 @@ use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
-pub(crate) use find::here_and_below;
-pub use find::{find_id, get};
+pub(crate) use find::{find_id, get, here_and_below};
 pub(super) use find::{find_ids, find_optional_id, of_checkout};
 pub(super) use status::Assessment;
 
 /// `plumb workspace …`
-#[derive(Debug, Subcommand)]
-pub enum WorkspaceCommand {
+#[derive(Subcommand)]
+pub(crate) enum WorkspaceCommand {
     /// List workspaces, each with its status.
     List(ListArgs),
     /// Show a workspace's status, settings and rules.
@@ -111,33 +110,39 @@ pub enum WorkspaceCommand {
     /// Show or set which workspaces can read this workspace's outputs with `terraform_remote_state`. Changes require
     /// the admin role.
     ShareState(share::ShareArgs),
-    /// Lock a workspace to hold back apply and destroy runs. Plan-only runs are still allowed.
-    #[command(hide = true)]
-    Lock {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Reason for the lock, shown to other users.
-        #[arg(long)]
-        reason: String,
-    },
-    /// Unlock a workspace that you locked. Admins can unlock any workspace.
-    Unlock {
-        /// Workspace name or ID.
-        workspace: String,
-    },
     /// Unblock a workspace after an interrupted apply (admin only). Check `plumb run unrecorded` first.
-    Unblock {
+    Unblock(unblock::UnblockArgs),
+    /// Set the environment, account and region of workspaces by path (admin only). Shows the changes first.
+    Assign(assign::AssignArgs),
+    /// List, link or remove the AWS accounts that a workspace's code selects with `profile`.
+    AwsProfiles(aws_profiles::ProfileArgs),
+    /// Set a workspace's description (admin only).
+    SetDescription {
         /// Workspace name or ID.
         workspace: String,
-        /// Summary of what you checked and fixed, recorded in the audit log.
-        #[arg(long)]
-        note: String,
+        /// Plain text of at most 1,000 characters. Empty text removes the description.
+        text: String,
     },
+    /// Show a workspace's deployed commit, monthly cost and Helm release.
+    Deployment {
+        /// Workspace name or ID.
+        workspace: String,
+    },
+    /// Accept a new, moved or replaced state in a workspace's own backend (admin only).
+    AcceptBackend(backends::AcceptArgs),
+    /// List, set or remove the audiences, such as Vault, for which runs get an identity token.
+    IdentityTokens(identity_tokens::TokenArgs),
+    #[command(subcommand)]
+    File(files::FileCommand),
+    /// Plan workspaces, and show whether each matches its state, differs, or is new.
+    Verdict(verdicts::VerdictArgs),
+    /// List the executor profiles that this business unit's workspaces can use.
+    Profiles,
 }
 
 /// Which workspaces.
 #[derive(Debug, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Filter by text contained in the workspace name.
     #[arg(long, short = 's')]
     search: Option<String>,
@@ -165,19 +170,13 @@ pub struct ListArgs {
     /// Sort order (default: newest). With `status`, the most urgent workspaces come first.
     #[arg(long, value_name = "ORDER", value_parser = ["newest", "name", "status", "last_run"])]
     sort: Option<String>,
-    /// Filter by health status.
-    #[arg(long, hide = true, value_parser = ["ok", "attention", "not_checked"])]
-    health: Option<String>,
-    /// Filter by the latest run's status or status reason, such as `failed` or `gate_closed`; `none` for no run.
-    #[arg(long, hide = true, value_name = "STATUS")]
-    last_run: Option<String>,
     #[command(flatten)]
     page: PageArgs,
 }
 
 /// What can be said about a workspace.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Environment name, such as `prod`. Required for a new workspace. With `update`, it also confirms a guess.
     #[arg(long)]
     environment: Option<String>,
@@ -354,7 +353,7 @@ fn tag_key(text: &str) -> Result<String, String> {
 }
 
 /// Runs one of them.
-pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome> {
     match command {
         WorkspaceCommand::List(args) => list(app, args).await,
         WorkspaceCommand::Show { workspace } => {
@@ -372,21 +371,25 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::Branches { workspace, no_wait } => import::branches(app, &workspace, no_wait).await,
         WorkspaceCommand::Git(args) => git::run(app, &args).await,
         WorkspaceCommand::ShareState(args) => share::run(app, &args).await,
-        WorkspaceCommand::Lock { workspace, reason } => locks::lock(app, &workspace, &reason).await,
-        WorkspaceCommand::Unlock { workspace } => {
-            locks::unlock(app, locks::UnlockArgs { workspace, yes: true }).await
+        WorkspaceCommand::Unblock(args) => unblock::run(app, args).await,
+        WorkspaceCommand::Assign(args) => assign::run(app, args).await,
+        WorkspaceCommand::AwsProfiles(args) => aws_profiles::run(app, args).await,
+        WorkspaceCommand::SetDescription { workspace, text } => {
+            overview::set_description(app, &workspace, &text).await
         }
-        WorkspaceCommand::Unblock { workspace, note } => {
-            unblock::run(app, unblock::UnblockArgs { workspace, note, discard_newer_state: false }).await
-        }
+        WorkspaceCommand::Deployment { workspace } => overview::deployment(app, &workspace).await,
+        WorkspaceCommand::AcceptBackend(args) => backends::accept(app, args).await,
+        WorkspaceCommand::IdentityTokens(args) => identity_tokens::run(app, args).await,
+        WorkspaceCommand::File(command) => files::run(app, command).await,
+        WorkspaceCommand::Verdict(args) => verdicts::run(app, args).await,
+        WorkspaceCommand::Profiles => profiles::list(app).await,
     }
 }
 
 async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::LIST_WORKSPACES, []).query("q", args.search);
     let call = call.query("environment", args.environment).query("region", args.region);
-    let call = call.query("aws_account_id", args.aws_account_id).query("health", args.health);
-    let call = call.query("last_run", args.last_run);
+    let call = call.query("aws_account_id", args.aws_account_id);
     let call = call.query("tag", args.tag.map(|(key, value)| format!("{key}:{value}")));
     let rule = match &args.rule {
         Some(name) => rules::find(app, name, None).await?.filter(),

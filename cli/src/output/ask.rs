@@ -9,7 +9,7 @@ use crate::input::read_stdin_line;
 const SECRET_BYTES_MAX: usize = 4096;
 
 /// Asks for a `yes`. Without a terminal there is nobody to ask, so `flag` is needed.
-pub async fn confirm(question: &str, flag: &str) -> anyhow::Result<bool> {
+pub(crate) async fn confirm(question: &str, flag: &str) -> anyhow::Result<bool> {
     if !std::io::stdin().is_terminal() {
         return Err(Usage::error(format!(
             "{question} Cannot prompt without a terminal; pass {flag} to confirm"
@@ -50,7 +50,7 @@ pub(crate) fn choose(question: &str, options: &[String]) -> anyhow::Result<usize
 }
 
 /// A password from stdin: the next line, with nothing removed but its line ending.
-pub fn read_secret_line(what: &str) -> anyhow::Result<String> {
+pub(crate) fn read_secret_line(what: &str) -> anyhow::Result<String> {
     require_secret(&read_stdin_line()?, what)
 }
 

@@ -9,7 +9,7 @@ const ESCAPE: char = '\u{1b}';
 const RESET: &str = "\u{1b}[0m";
 
 /// The text without control characters, except newlines, tabs and colours (`ESC [ … m`). No colour outlasts it.
-pub fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     filter(text, true)
 }
 

@@ -9,10 +9,10 @@ mod table;
 mod time;
 
 pub(crate) use ask::{choose, is_interactive, read_token_line};
-pub use ask::{confirm, read_secret_line};
-pub use clean::clean;
+pub(crate) use ask::{confirm, read_secret_line};
+pub(crate) use clean::clean;
 pub(crate) use clean::{one_line, plain};
-pub use progress::Progress;
-pub use screen::{Screen, Tone};
-pub use table::{Table, facts};
-pub use time::{ago, bytes, seconds};
+pub(crate) use progress::Progress;
+pub(crate) use screen::{Screen, Tone};
+pub(crate) use table::{Table, facts};
+pub(crate) use time::{ago, bytes, seconds};

@@ -11,7 +11,7 @@ const TICK: Duration = Duration::from_millis(120);
 
 /// A line that moves while something takes long. Gone when dropped.
 #[derive(Debug)]
-pub struct Progress {
+pub(crate) struct Progress {
     wanted: bool,
     color: bool,
     bar: ProgressBar,
@@ -30,12 +30,12 @@ impl Progress {
     }
 
     /// What the moving line says now.
-    pub fn now(&self, text: &str) {
+    pub(crate) fn now(&self, text: &str) {
         self.bar.set_message(plain(text).replace('\n', " "));
     }
 
     /// A line that stays, above the moving one.
-    pub fn line(&self, text: &str) {
+    pub(crate) fn line(&self, text: &str) {
         if self.wanted {
             self.bar.suspend(|| eprintln!("{}", filter(text, self.color).trim_end()));
         }
@@ -47,7 +47,7 @@ impl Progress {
     }
 
     /// Does something to stdout while the moving line is away.
-    pub fn aside<T>(&self, f: impl FnOnce() -> T) -> T {
+    pub(crate) fn aside<T>(&self, f: impl FnOnce() -> T) -> T {
         self.bar.suspend(f)
     }
 }

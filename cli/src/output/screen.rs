@@ -15,7 +15,7 @@ use crate::flags::GlobalArgs;
 
 /// How a word is meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
+pub(crate) enum Tone {
     /// Went well.
     Good,
     /// Went wrong.
@@ -28,7 +28,7 @@ pub enum Tone {
 
 /// Where a command's words go.
 #[derive(Debug)]
-pub struct Screen {
+pub(crate) struct Screen {
     /// For scripts: documents, not tables.
     pub json: bool,
     /// No progress or hints on stderr.
@@ -45,7 +45,7 @@ pub struct Screen {
 
 impl Screen {
     /// As the flags and the terminal say.
-    pub fn new(global: &GlobalArgs) -> Self {
+    pub(crate) fn new(global: &GlobalArgs) -> Self {
         let terminal = std::io::stdout().is_terminal();
         let width =
             terminal.then(terminal_size::terminal_size).flatten().map(|(width, _)| usize::from(width.0));
@@ -87,7 +87,7 @@ impl Screen {
     }
 
     /// An answer as the server wrote it. Nothing for an answer without a body.
-    pub fn document(&self, document: &Document) -> anyhow::Result<()> {
+    pub(crate) fn document(&self, document: &Document) -> anyhow::Result<()> {
         if !document.text().is_empty() {
             writeln!(std::io::stdout().lock(), "{}", document.text())?;
         }
@@ -95,13 +95,13 @@ impl Screen {
     }
 
     /// One or more lines of the answer for people.
-    pub fn print(&self, text: &str) -> anyhow::Result<()> {
+    pub(crate) fn print(&self, text: &str) -> anyhow::Result<()> {
         writeln!(std::io::stdout().lock(), "{}", filter(&self.in_unit(text), self.color).trim_end())?;
         Ok(())
     }
 
     /// Prints part of a log. It is unchanged only in a pipe or file, and without `--no-color`.
-    pub fn print_log(&self, text: &str) -> anyhow::Result<()> {
+    pub(crate) fn print_log(&self, text: &str) -> anyhow::Result<()> {
         if self.has_raw_logs { self.print_exact(text) } else { self.print_exact(&filter(text, self.color)) }
     }
 
@@ -123,7 +123,7 @@ impl Screen {
     }
 
     /// A hint on stderr.
-    pub fn note(&self, text: &str) {
+    pub(crate) fn note(&self, text: &str) {
         if !self.quiet {
             self.tell(text);
         }
@@ -147,12 +147,12 @@ impl Screen {
     }
 
     /// A line on stderr that moves while something takes long.
-    pub fn progress(&self) -> Progress {
+    pub(crate) fn progress(&self) -> Progress {
         Progress::new(self)
     }
 
     /// The word in the tone's colour, if colours are wanted.
-    pub fn paint(&self, tone: Tone, word: &str) -> String {
+    pub(crate) fn paint(&self, tone: Tone, word: &str) -> String {
         if !self.color || word.is_empty() {
             return word.into();
         }
@@ -166,7 +166,7 @@ impl Screen {
     }
 
     /// A status word in the colour of what it means.
-    pub fn status(&self, word: &str) -> String {
+    pub(crate) fn status(&self, word: &str) -> String {
         let tone = match word {
             "applied" | "succeeded" | "done" | "planned" | "in_sync" => Tone::Good,
             "failed" | "dead" => Tone::Bad,

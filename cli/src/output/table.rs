@@ -9,7 +9,7 @@ const NARROWEST: usize = 8;
 
 /// A table for people.
 #[derive(Debug)]
-pub struct Table {
+pub(crate) struct Table {
     headers: Vec<&'static str>,
     rows: Vec<Vec<String>>,
     shrinks: Option<usize>,
@@ -17,25 +17,30 @@ pub struct Table {
 
 impl Table {
     /// With these columns.
-    pub fn new(headers: &[&'static str]) -> Self {
+    pub(crate) fn new(headers: &[&'static str]) -> Self {
         Self { headers: headers.to_vec(), rows: Vec::new(), shrinks: None }
     }
 
     /// The column that is cut when the terminal is too narrow.
     #[must_use]
-    pub fn shrinking(mut self, header: &str) -> Self {
+    pub(crate) fn shrinking(mut self, header: &str) -> Self {
         self.shrinks = self.headers.iter().position(|name| *name == header);
         self
     }
 
     /// One more row.
-    pub fn row(&mut self, cells: impl IntoIterator<Item = String>) {
+    pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.rows.push(cells.into_iter().map(|cell| clean(&cell).replace(['\n', '\t'], " ")).collect());
     }
 
     /// Prints it, or `empty` if it has no rows, and how to see more if there is more. IDs that the command has looked up
     /// are shown as names.
-    pub fn print(mut self, screen: &Screen, empty: &str, next_cursor: Option<&str>) -> anyhow::Result<()> {
+    pub(crate) fn print(
+        mut self,
+        screen: &Screen,
+        empty: &str,
+        next_cursor: Option<&str>,
+    ) -> anyhow::Result<()> {
         if self.rows.is_empty() {
             screen.note(empty);
             return Ok(());
@@ -115,7 +120,7 @@ fn fit(cell: String, column: usize) -> String {
 }
 
 /// Names and values, one pair a line, values aligned; pairs without a value are left out.
-pub fn facts(pairs: &[(&str, Option<String>)]) -> String {
+pub(crate) fn facts(pairs: &[(&str, Option<String>)]) -> String {
     let present: Vec<(&str, &String)> =
         pairs.iter().filter_map(|(name, value)| value.as_ref().map(|value| (*name, value))).collect();
     let column = present.iter().map(|(name, _)| width(name)).max().unwrap_or(0);

@@ -3,7 +3,7 @@
 use chrono::{DateTime, Utc};
 
 /// How long ago, or in how long, in one unit; `-` for never.
-pub fn ago(at: Option<DateTime<Utc>>, now: DateTime<Utc>) -> String {
+pub(crate) fn ago(at: Option<DateTime<Utc>>, now: DateTime<Utc>) -> String {
     let Some(at) = at else { return "-".into() };
     let elapsed = (now - at).num_seconds();
     if elapsed.abs() < 5 {
@@ -18,7 +18,7 @@ pub fn ago(at: Option<DateTime<Utc>>, now: DateTime<Utc>) -> String {
 }
 
 /// A length of time, in its largest whole unit.
-pub fn seconds(count: i64) -> String {
+pub(crate) fn seconds(count: i64) -> String {
     match count {
         ..120 => format!("{count} s"),
         120..7_200 => format!("{} min", count / 60),
@@ -28,7 +28,7 @@ pub fn seconds(count: i64) -> String {
 }
 
 /// A size in bytes, in its largest unit.
-pub fn bytes(count: i64) -> String {
+pub(crate) fn bytes(count: i64) -> String {
     const KIB: i64 = 1024;
     const MIB: i64 = 1024 * KIB;
     const GIB: i64 = 1024 * MIB;

@@ -101,18 +101,17 @@ mod tests {
     #[test]
     fn a_workspace_is_a_positional_or_an_option() {
         for line in [
-            "state list web",
-            "state list -w web",
-            "state list --workspace=web",
+            "state versions web",
+            "state versions -w web",
+            "state versions --workspace=web",
             "state push saved.tfstate -w web",
-            "state search -w web",
-            "state ls web",
+            "schedule ls web",
             "resource list web -s vpc",
             "resource list -w web",
             "lock web --reason x",
             "lock -w web --reason x",
-            "lock --json show web",
-            "lock release -w web",
+            "state --json show-lock web",
+            "state force-unlock -w web",
             "output -w web url",
             "run list web --status failed",
             "run list -w web",
@@ -129,6 +128,13 @@ mod tests {
             assert_eq!(leaf.get_one::<String>(WORKSPACE).unwrap(), "web", "{line}");
             assert!(Plumb::from_arg_matches(&matches).is_ok(), "{line}");
         }
+    }
+
+    #[test]
+    fn terraforms_state_rm_is_not_taken_for_a_forced_unlock() {
+        let error = parsed("state rm web").unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::InvalidSubcommand);
+        assert!(!error.to_string().contains("lock"), "{error}");
     }
 
     #[test]

@@ -127,7 +127,7 @@ HCL
   plumb config set auth.oidc.role_mapping '{"ops": {"default": "operator"}}'
   plumb config set auth.provider both
   plumb workspace import https://git.corp.test/acme/infra.git
-  plumb repo connect https://git.corp.test/acme/infra.git --forge gitea
+  plumb repo connect https://git.corp.test/acme/infra.git --git-host gitea
   plumb workspace update app --pool "$POOL"
   plumb workspace identity-tokens app TERRAFORM_VAULT_AUTH_JWT=vault
   plumb doctor --deep

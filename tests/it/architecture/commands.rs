@@ -68,7 +68,7 @@ fn every_command_and_flag_that_a_document_shows_exists() {
     for (code, expected) in [
         ("plumb --business-unit all state quarantine list WORKSPACE --json -q | jq --raw-output", None),
         ("plumb tf WORKSPACE -- plan --anything", None),
-        ("plumb state list -w WORKSPACE", None),
+        ("plumb state versions -w WORKSPACE", None),
         ("plumb state burn", Some("burn")),
         ("plumb whoami && plumb run list --burn=1", Some("--burn=1")),
         ("plumb run list -Z", Some("-Z")),
@@ -148,7 +148,7 @@ fn every_command_in_a_fenced_block_parses() {
     for (line, is_valid) in [
         ("plumb approve $(cat id) --comment 'a | b' 2>log # fine", true),
         ("cat file | A=b plumb run list \\\n web", true),
-        ("$ plumb workspace lock web", false),
+        ("$ plumb lock web", false),
         ("id=$(plumb run show RUN extra)", false),
     ] {
         let errors = usage_errors(&plumb, &format!("```sh\n{line}\n```"));

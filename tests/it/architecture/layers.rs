@@ -224,8 +224,7 @@ fn the_api_library_has_no_unit_test_that_would_never_run() {
 
 #[test]
 fn what_the_commands_of_the_cli_import_knows_no_command() {
-    const ROOTS: [&str; 7] =
-        ["args.rs", "directory.rs", "dispatch.rs", "help.rs", "lib.rs", "references.rs", "tree/"];
+    const ROOTS: [&str; 7] = ["directory.rs", "help.rs", "lib.rs", "references.rs", "tree/"];
     for (file, code) in super::stages::files("cli/src") {
         let name = file.trim_start_matches("cli/src/");
         let above: &[&str] =

@@ -213,7 +213,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         TokenPair { access_token: planted(), refresh_token: planted(), token_type: "bearer", expires_in: 1 };
     let variable = serde_json::from_value::<RunVariable>(json!({ "key": "name", "value": PLANTED }))
         .expect("a variable");
-    let session = plumbline_cli::session::Session {
+    let session = plumbline_cli::Session {
         server: "http://127.0.0.1:9".into(),
         email: "a@example.com".into(),
         access_token: planted(),
@@ -224,7 +224,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         Connect { url: format!("postgres://u:{PLANTED}@127.0.0.1/d"), pool_size: 1, mode: PgMode::Direct };
     let environment: plumbline_runtime::Environment = [("NAME", PLANTED)].into_iter().collect();
     let ring = Keyring::from_root(&[PLANTED, PLANTED].join(" and ")).expect("a root key");
-    let invite: plumbline_cli::api::views::Invite =
+    let invite: plumbline_cli::Invite =
         serde_json::from_value(json!({ "token": PLANTED, "expires_at": null })).expect("an invitation");
     let of_rule = RuleKey {
         id: ids.mint(),
@@ -232,7 +232,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         token_prefix: "plb_abcdef".into(),
         expires_at: chrono::DateTime::UNIX_EPOCH,
     };
-    let output: plumbline_cli::api::views::StateOutput =
+    let output: plumbline_cli::StateOutput =
         serde_json::from_value(json!({ "name": "o", "type": "string", "value": PLANTED }))
             .expect("an output");
     let assigned = Assigned {

@@ -50,34 +50,12 @@ const WEB: &str = "workspace web\nid W\nkind terraform\nenvironment prod\nregion
 const PLAN: &str = "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)";
 
 /// Commands with two spellings. The first row that starts with the left one also runs with the right one.
-const SPELLINGS: [(&str, &str); 24] = [
+const SPELLINGS: [(&str, &str); 5] = [
     ("approve", "run approve"),
     ("reject", "run reject"),
     ("run logs", "logs"),
     ("run repeat", "run retry"),
-    ("workspace lock", "lock"),
-    ("workspace unlock", "unlock"),
-    ("lock show", "state show-lock"),
-    ("state rm-lock", "state force-unlock"),
-    ("state list", "state versions"),
-    ("state outputs", "output"),
-    ("state search main vpc", "resource list -s main -s vpc"),
-    ("waiver create", "exception waive"),
-    ("baseline show", "exception baseline show"),
-    ("baseline accept", "exception baseline accept"),
-    ("baseline clear", "exception baseline clear"),
-    ("auto-apply accept-notice", "exception accept-warning"),
     ("integration set checkov mode=warn", "gate set scan warn"),
-    ("grant list", "access grant list"),
-    ("grant create", "access grant create"),
-    ("grant update", "access grant update"),
-    ("grant delete", "access grant delete"),
-    ("user grant P default admin", "access role set P admin"),
-    ("user revoke P default", "access role remove P --unit default"),
-    (
-        "repo connect https://github.com/acme/infra --forge",
-        "repo connect https://github.com/acme/infra --git-host",
-    ),
 ];
 
 fn rows() -> Vec<Row> {
@@ -104,9 +82,9 @@ fn rows() -> Vec<Row> {
     rows.extend(accounts::rows());
     rows.extend(ci_logins::rows());
     rows.extend(rules::rows());
-    for (earlier, current) in SPELLINGS {
-        let row = *rows.iter().find(|row| row.0.starts_with(earlier)).expect(earlier);
-        rows.push((row.0.replacen(earlier, current, 1).leak(), row.1, row.2, row.3));
+    for (spelling, other) in SPELLINGS {
+        let row = *rows.iter().find(|row| row.0.starts_with(spelling)).expect(spelling);
+        rows.push((row.0.replacen(spelling, other, 1).leak(), row.1, row.2, row.3));
     }
     rows
 }
@@ -129,8 +107,8 @@ fn sessions_and_workspaces() -> Vec<Row> {
         ("logout", "POST /auth/logout", Nothing, "Signed out of SERVER."),
         ("logout --everywhere", "POST /auth/logout-all", Nothing, "Signed out of SERVER on every machine."),
         (
-            "workspace list --search w --last-run failed --limit 7",
-            "GET /workspaces?q=w&last_run=failed&limit=7",
+            "workspace list --search w --limit 7",
+            "GET /workspaces?q=w&limit=7",
             Get("GET /workspaces"),
             "ID NAME ENVIRONMENT REGION DIRECTORY STATUS REASON\nW web prod eu-west-1 stacks/web -",
         ),
@@ -221,17 +199,12 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "Promoted from dev to staging: run R plans c0ffee in workspace W.",
         ),
         (
-            "workspace lock W --reason moving",
+            "lock W --reason moving",
             r#"POST /workspaces/W/lock {"reason":"moving"}"#,
             Get("POST /workspaces/W/lock"),
             "Locked web. Only plans and drift checks can start.",
         ),
-        (
-            "workspace unlock W",
-            "POST /workspaces/W/unlock",
-            Get("POST /workspaces/W/unlock"),
-            "Unlocked web.",
-        ),
+        ("unlock W", "POST /workspaces/W/unlock", Get("POST /workspaces/W/unlock"), "Unlocked web."),
         (
             "workspace unblock W --note seen",
             r#"POST /workspaces/W/unblock {"note":"seen"}"#,
@@ -450,7 +423,7 @@ async fn a_command_that_gives_access_says_what_it_exposes() {
         ("api-key create ci --capability admin --manage-access", "any member", true),
         ("api-key create ci --read-audit", "Warning", false),
         (
-            "grant create --team web --rights plan --environment dev",
+            "access grant create --team web --rights plan --environment dev",
             "secrets, state and plan credentials",
             true,
         ),

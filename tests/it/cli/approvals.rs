@@ -90,7 +90,7 @@ async fn a_command_names_the_applies_that_it_releases_or_ends_and_asks_no_script
     for (command, filter, method, path) in [
         ("unit unfreeze ID", "", "DELETE", "/freeze"),
         ("admin resume", "", "POST", "/admin/resume"),
-        ("workspace unlock ID", "locked_workspace_id=ID", "POST", "/workspaces/ID/unlock"),
+        ("unlock ID", "locked_workspace_id=ID", "POST", "/workspaces/ID/unlock"),
         ("schedule pause ID", "schedule_id=ID", "PATCH", "/schedules/ID"),
         ("schedule delete ID", "schedule_id=ID", "DELETE", "/schedules/ID"),
         ("approval-rule delete ID", "approval_rule_id=ID", "DELETE", "/approval-rules/ID"),

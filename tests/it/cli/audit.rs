@@ -108,9 +108,9 @@ async fn a_lock_names_its_holder_and_is_broken_only_by_force() {
     );
     server.on("DELETE", &path, [Reply::empty(204)]);
 
-    let shown = plumb.run(&["lock", "show", ID]).await;
-    let asked = plumb.run(&["lock", "release", ID]).await;
-    let forced = plumb.run(&["lock", "release", ID, "--force"]).await;
+    let shown = plumb.run(&["state", "show-lock", ID]).await;
+    let asked = plumb.run(&["state", "force-unlock", ID]).await;
+    let forced = plumb.run(&["state", "force-unlock", ID, "--yes"]).await;
 
     assert!(shown.stdout.contains("ada@laptop"), "{shown:?}");
     assert_eq!((shown.code, asked.code, forced.code), (0, 2, 0), "{asked:?} {forced:?}");

@@ -1,6 +1,6 @@
 //! The command line and the server agree on what can be called.
 
-use plumbline_cli::api::routes::{Method, TABLE};
+use plumbline_cli::{Method, ROUTES};
 use plumbline_test_support::cli::contract::body_violation;
 use serde_json::{Value, json};
 
@@ -37,7 +37,7 @@ fn every_call_of_the_command_line_is_a_route_of_the_server() {
     let document = plumbline_api::openapi::document();
     let document = serde_json::to_value(document).expect("a document is JSON");
 
-    let unserved = unserved(TABLE, &document);
+    let unserved = unserved(ROUTES, &document);
 
     assert!(unserved.is_empty(), "the server does not serve what plumb calls:\n{}", unserved.join("\n"));
 }

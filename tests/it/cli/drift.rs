@@ -261,7 +261,7 @@ async fn the_drift_and_inventory_commands_work_against_the_real_server() {
     for (line, code, expected) in [
         ("drift list --outcome not_checked", 0, "Matched at the last apply"),
         ("drift list", 0, "unmanaged unknown"),
-        ("workspace list --health ok", 0, "in_sync"),
+        ("workspace list --status in_sync", 0, "in_sync"),
         ("rule list", 0, "The security scan is off."),
         (&format!("rule list {workspace}"), 0, "Who must approve"),
         ("gate set scan warn", 0, "warn"),

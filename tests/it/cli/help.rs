@@ -35,19 +35,13 @@ async fn suggestions_and_completions_have_the_commands_that_the_help_only_names(
 }
 
 #[tokio::test]
-async fn replaced_commands_are_hidden_and_those_of_admins_are_listed_apart() {
+async fn the_commands_of_admins_are_listed_apart() {
     let plumb = Plumb::new(&FakeServer::start().await.url());
-    for (words, shown, hidden) in [
-        (&["help"][..], "plumb help admin", &["changelog", "waiver", "forge", "fleet"][..]),
-        (&["help", "admin"], "git-credential", &[]),
-        (&["help", "lock"], "--reason", &["release", "Commands:"]),
-        (&["help", "state"], "versions", &["  list ", "rm-lock"]),
-        (&["help", "workspace", "list"], "--status", &["--health", "--last-run"]),
-    ] {
-        let ran = plumb.run(words).await;
-        assert!(
-            ran.stdout.contains(shown) && !hidden.iter().any(|part| ran.stdout.contains(part)),
-            "{ran:?}"
-        );
+
+    let (top, admin) = (plumb.run(&["help"]).await.stdout, plumb.run(&["help", "admin"]).await.stdout);
+
+    assert!(top.contains("plumb help admin"), "{top}");
+    for command in ["changelog", "fleet", "git-credential"] {
+        assert!(admin.contains(command) && !top.contains(command), "{command}");
     }
 }

@@ -227,7 +227,7 @@ async fn a_resource_search_distinguishes_workspaces_with_one_name() {
     server.on("GET", "/resources", list(json!(found)));
     server.on("GET", "/names", list(json!([{ "id": WORKSPACE, "kind": "workspace", "name": "web@prod" }])));
 
-    let ran = Plumb::signed_in(&server).await.run(&["state", "search"]).await;
+    let ran = Plumb::signed_in(&server).await.run(&["resource", "list"]).await;
 
     assert!(ran.stdout.contains("web@prod ") && ran.stdout.contains(&format!("web ({TWIN})")), "{ran:?}");
 }

@@ -117,7 +117,7 @@ async fn unlinking_by_host_removes_only_the_callers_own_link() {
     server.on("GET", "/forge-identities", [Reply::json(&json!({ "items": links }))]);
     server.on("DELETE", "/forge-identities/ada", [Reply::empty(204)]);
 
-    let ran = plumb.run(&["forge", "unlink", "GitHub.com"]).await;
+    let ran = plumb.run(&["git-host", "unlink", "GitHub.com"]).await;
 
     assert_eq!(ran.code, 0, "{ran:?}");
     assert_eq!(server.asked("DELETE", "/forge-identities/ada").len(), 1);

@@ -80,7 +80,7 @@ async fn connect_sets_no_secret_without_a_webhook() {
     let (server, plumb) = server_with(json!({ "runs_started": 0 })).await;
     for arguments in [
         &[URL, "--poll-only"][..],
-        &[URL, "--forge", "none"],
+        &[URL, "--git-host", "none"],
         &["/srv/infra.git"],
         &["https://gitlab.com/acme/plain"],
     ] {

@@ -79,7 +79,7 @@ async fn import_blocks_fails_if_every_named_asset_was_skipped() {
 #[tokio::test]
 async fn a_search_a_verification_and_a_connection_test_say_what_they_left_out() {
     let found = json!({ "items": [], "unsearched_workspaces": 2 });
-    check("state search web", &[("GET /resources", found)], 0, "cannot be read: 2.").await;
+    check("resource list -s web", &[("GET /resources", found)], 0, "cannot be read: 2.").await;
     let chains = json!({ "ok": true, "chains": 1, "entries": 3 });
     check("audit verify", &[("GET /audit/verify", chains)], 0, "only the hash chains were checked").await;
     let result =

@@ -135,7 +135,7 @@ async fn an_import_into_a_connected_repository_offers_the_opt_in_and_lists_what_
     let url = "https://git.example.com/infra.git";
 
     let offered = plumb.run(&["workspace", "import", url]).await;
-    let accepted = plumb.run(&["workspace", "import", url, "--opt-in"]).await;
+    let accepted = plumb.run(&["workspace", "import", url, "--runs-from-git"]).await;
 
     assert!(offered.stdout.contains("1.5.7"), "{offered:?}");
     assert_eq!(offered.stderr.matches("--atlantis-commands true").count(), 1, "{offered:?}");
@@ -357,12 +357,14 @@ async fn schedules_grants_and_auto_apply_rules_are_deleted_with_or_without_yes()
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
     for (noun, collection) in
-        [("schedule", "schedules"), ("grant", "grants"), ("auto-apply", "auto-apply-rules")]
+        [("schedule", "schedules"), ("access grant", "grants"), ("auto-apply", "auto-apply-rules")]
     {
         let path = format!("/{collection}/{ID}");
         server.on("DELETE", &path, [Reply::json(&json!({}))]);
         for flags in [&[][..], &["--yes"]] {
-            let ran = plumb.run(&[&[noun, "delete", ID], flags].concat()).await;
+            let ran = plumb
+                .run(&Vec::from_iter(noun.split(' ').chain(["delete", ID]).chain(flags.iter().copied())))
+                .await;
             assert_eq!(ran.code, 0, "{ran:?}");
         }
         assert_eq!(server.asked("DELETE", &path).len(), 2);

@@ -94,23 +94,19 @@ async fn read_from_plumbline(stage: &AdoptionFixture, reader_id: &str) {
     );
     stage.ok("workspace share-state app --with reader").await;
     stage.session.apply(reader_id).await;
-    assert_eq!(
-        stage.ok("state outputs reader --json").await.json()["items"][0]["value"],
-        "one",
-        "without an edit"
-    );
+    assert_eq!(stage.ok("output reader --json").await.json()["items"][0]["value"], "one", "without an edit");
 
     let block = stage.ok("backend-config app --json").await.json();
     let address = format!("address = {}", block["terraform"]["backend"]["http"]["address"]);
     stage.write("reader/main.tf", &reader("http", &address).replace("output \"v\"", "output \"renamed\""));
     stage.push().await;
     stage.session.apply(reader_id).await;
-    assert_eq!(stage.ok("state outputs reader --json").await.json()["items"][0]["value"], "one");
+    assert_eq!(stage.ok("output reader --json").await.json()["items"][0]["value"], "one");
 }
 
 /// The guide's steps for leaving. Both states have changed, so the push needs `-force`.
 async fn leave(stage: &AdoptionFixture) {
-    stage.ok("workspace lock app --reason leaving").await;
+    stage.ok("lock app --reason leaving").await;
     assert_says(
         &stage.plumb_in(&stage.work.join("app"), "state pull app -o plumbline.tfstate").await,
         0,
@@ -118,7 +114,7 @@ async fn leave(stage: &AdoptionFixture) {
     );
     let push = "state push -force plumbline.tfstate";
     stage.terraform("app", &["init -reconfigure", push, "plan -detailed-exitcode"]).await;
-    stage.ok("workspace unlock app").await;
+    stage.ok("unlock app").await;
     stage.ok("workspace delete app --force --yes").await;
 }
 

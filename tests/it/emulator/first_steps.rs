@@ -44,11 +44,11 @@ async fn a_business_unit_must_be_specified_only_if_there_are_several() {
         "plumb variable-set create common",
         "plumb integration set promotion environments=test,live",
         "plumb user invite member@localhost --member viewer",
-        "plumb user revoke member@localhost",
+        "plumb access role delete member@localhost",
     ] {
         terminal.ok(line).await;
     }
-    let member = terminal.json("plumb user grant member@localhost operator").await;
+    let member = terminal.json("plumb access role set member@localhost operator").await;
     assert_eq!(member["memberships"][0]["role"], "operator", "{member}");
     let everywhere = terminal.run("plumb api-key list --business-unit all").await;
     assert_eq!(everywhere.code, Some(1), "{everywhere:?}");
@@ -57,6 +57,6 @@ async fn a_business_unit_must_be_specified_only_if_there_are_several() {
 
     let ambiguous = terminal.run("plumb variable-set create other").await;
     assert!(ambiguous.code == Some(1) && ambiguous.stderr.contains("--business-unit"), "{ambiguous:?}");
-    assert_eq!(terminal.run("plumb user grant member@localhost admin").await.code, Some(2));
+    assert_eq!(terminal.run("plumb access role set member@localhost admin").await.code, Some(2));
     terminal.emulator.stop().await.expect("it stops");
 }

@@ -159,7 +159,7 @@ impl<'a> Flow<'a> {
             format!(
                 "plumb workspace create app --environment dev --repo-url {url} --repo-ref {MAIN} --dir app"
             ),
-            format!("plumb repo connect {url} --forge gitea"),
+            format!("plumb repo connect {url} --git-host gitea"),
         ] {
             terminal.ok(&line).await;
         }

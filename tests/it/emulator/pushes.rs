@@ -10,7 +10,7 @@ async fn a_push_starts_a_run_that_applies_the_pushed_commit() {
     let first = "resource \"terraform_data\" \"first\" {}\n";
     let repository = terminal.repository(&[("main.tf", first)]).await;
     terminal.ok(&format!("plumb workspace import {}", repository.url)).await;
-    terminal.ok(&format!("plumb repo connect {} --forge none", repository.url)).await;
+    terminal.ok(&format!("plumb repo connect {} --git-host none", repository.url)).await;
     terminal.ok("plumb repo sync").await;
 
     let commit = terminal.commit("demo", &[("second.tf", &first.replace("first", "second"))]);

@@ -341,7 +341,7 @@ async fn a_move_to_other_credentials_or_onto_a_known_repository_is_left_to_an_ad
             let error = &flow.get(&flow.repository).await["last_error"];
             assert_says(error, why);
             assert_says(error, &format!("plumb workspace update db --repo-url {url}"));
-            assert_says(error, &format!("plumb repo connect {url} --forge github"));
+            assert_says(error, &format!("plumb repo connect {url} --git-host github"));
         }
         assert_eq!(flow.get(&flow.workspace("db")).await["repo_url"], old);
     }

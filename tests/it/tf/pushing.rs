@@ -1,4 +1,4 @@
-//! `plumb state push`, `history`, `rm-lock`.
+//! `plumb state push`, `history`, `force-unlock`.
 
 use plumbline_test_support::store::state_client::state;
 
@@ -93,10 +93,10 @@ async fn a_lock_is_broken_by_rm_lock_after_a_question() {
     let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let workspace = stage.workspace();
     stage.backend.lock("left-behind").await;
-    let asked = stage.run(&["state", "rm-lock", &workspace]).await;
+    let asked = stage.run(&["state", "force-unlock", &workspace]).await;
     assert!(asked.code == 2 && asked.stderr.contains("left-behind"), "{asked:?}");
     assert_eq!(stage.lock().await["held"], true);
-    assert_eq!(stage.run(&["state", "rm-lock", &workspace, "--yes"]).await.code, 0);
+    assert_eq!(stage.run(&["state", "force-unlock", &workspace, "--yes"]).await.code, 0);
     assert_eq!(stage.lock().await["held"], false);
     assert_eq!(stage.backend.audited().await.last().unwrap(), "state.force_unlock");
 }

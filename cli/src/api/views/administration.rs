@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// How people sign in at a server.
 #[derive(Clone, Debug, Deserialize)]
-pub struct AuthConfig {
+pub(crate) struct AuthConfig {
     #[serde(default)]
     pub oidc_enabled: bool,
     #[serde(default)]
@@ -17,7 +17,7 @@ pub struct AuthConfig {
 
 /// The signed-in person.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Me {
+pub(crate) struct Me {
     pub email: String,
     pub display_name: Option<String>,
     #[serde(default)]
@@ -30,7 +30,7 @@ pub struct Me {
 
 /// A person.
 #[derive(Clone, Debug, Deserialize)]
-pub struct User {
+pub(crate) struct User {
     pub id: String,
     pub email: String,
     pub display_name: Option<String>,
@@ -60,7 +60,7 @@ impl std::fmt::Debug for Invite {
 
 /// A sign-in that goes on.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Session {
+pub(crate) struct Session {
     pub id: String,
     #[serde(default)]
     pub current: bool,
@@ -72,7 +72,7 @@ pub struct Session {
 
 /// A role in a business unit.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Membership {
+pub(crate) struct Membership {
     pub slug: String,
     #[serde(default)]
     pub name: String,
@@ -81,7 +81,7 @@ pub struct Membership {
 
 /// A tenant.
 #[derive(Clone, Debug, Deserialize)]
-pub struct BusinessUnit {
+pub(crate) struct BusinessUnit {
     pub id: String,
     pub slug: String,
     #[serde(default)]
@@ -91,7 +91,7 @@ pub struct BusinessUnit {
 
 /// A pause of the installation, or a freeze of a business unit.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Hold {
+pub(crate) struct Hold {
     pub at: Option<DateTime<Utc>>,
     pub by: Option<String>,
     pub reason: Option<String>,
@@ -99,7 +99,7 @@ pub struct Hold {
 
 /// Whether the installation launches executors.
 #[derive(Clone, Debug, Deserialize)]
-pub struct InstallationStatus {
+pub(crate) struct InstallationStatus {
     pub paused: Option<Hold>,
     pub executors_running: i64,
     pub executors_queued: i64,
@@ -107,14 +107,14 @@ pub struct InstallationStatus {
 
 /// The result of one request of the recovery after a restore.
 #[derive(Clone, Debug, Deserialize)]
-pub struct RestoreProgress {
+pub(crate) struct RestoreProgress {
     pub findings: Vec<RestoreFinding>,
     pub next: Option<Value>,
 }
 
 /// A workspace or instance that needs attention after a restore.
 #[derive(Clone, Debug, Deserialize)]
-pub struct RestoreFinding {
+pub(crate) struct RestoreFinding {
     pub kind: String,
     pub business_unit: String,
     pub id: String,
@@ -124,7 +124,7 @@ pub struct RestoreFinding {
 
 /// What lets Git into a unit's repositories.
 #[derive(Clone, Debug, Deserialize)]
-pub struct GitCredential {
+pub(crate) struct GitCredential {
     pub id: String,
     pub name: String,
     pub kind: String,
@@ -145,13 +145,13 @@ pub struct GitCredential {
 
 /// What may be seen of a secret.
 #[derive(Clone, Debug, Deserialize)]
-pub struct MaskedSecret {
+pub(crate) struct MaskedSecret {
     pub masked_tail: Option<String>,
 }
 
 /// How a test of a Git credential ended.
 #[derive(Clone, Debug, Deserialize)]
-pub struct GitCredentialTest {
+pub(crate) struct GitCredentialTest {
     pub outcome: String,
     pub detail: String,
     pub repo_url: String,
@@ -159,14 +159,14 @@ pub struct GitCredentialTest {
 
 /// Which workspaces a Git credential is used for.
 #[derive(Clone, Debug, Deserialize)]
-pub struct GitCredentialUsage {
+pub(crate) struct GitCredentialUsage {
     pub workspaces_total: usize,
     pub workspaces: Vec<UsingWorkspace>,
 }
 
 /// One of them.
 #[derive(Clone, Debug, Deserialize)]
-pub struct UsingWorkspace {
+pub(crate) struct UsingWorkspace {
     pub id: String,
     pub name: String,
     pub repo_url: String,
@@ -174,7 +174,7 @@ pub struct UsingWorkspace {
 
 /// An API key, without its token.
 #[derive(Clone, Debug, Deserialize)]
-pub struct ApiKey {
+pub(crate) struct ApiKey {
     pub id: String,
     pub name: String,
     pub token_prefix: String,
@@ -188,7 +188,7 @@ pub struct ApiKey {
 
 /// A rule by which a CI system's tokens are taken.
 #[derive(Clone, Debug, Deserialize)]
-pub struct CiTrustRule {
+pub(crate) struct CiTrustRule {
     pub id: String,
     pub name: String,
     pub issuer: String,
@@ -203,7 +203,7 @@ pub struct CiTrustRule {
 
 /// An API key that has just got a token.
 #[derive(Clone, Deserialize)]
-pub struct MintedApiKey {
+pub(crate) struct MintedApiKey {
     pub id: String,
     pub name: String,
     pub token: String,
@@ -211,7 +211,7 @@ pub struct MintedApiKey {
 
 /// A tunable of the platform.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Tunable {
+pub(crate) struct Tunable {
     #[serde(default)]
     pub value: Value,
     #[serde(default)]
@@ -232,7 +232,7 @@ pub struct Tunable {
 
 /// A change of a setting.
 #[derive(Clone, Debug, Deserialize)]
-pub struct ConfigChange {
+pub(crate) struct ConfigChange {
     pub key: String,
     pub change: String,
     #[serde(default)]
@@ -245,13 +245,13 @@ pub struct ConfigChange {
 
 /// A secret that access tokens are signed with.
 #[derive(Clone, Debug, Deserialize)]
-pub struct JwtSecret {
+pub(crate) struct JwtSecret {
     pub kid: String,
 }
 
 /// A key of the installation's own issuer.
 #[derive(Clone, Debug, Deserialize)]
-pub struct IssuerKey {
+pub(crate) struct IssuerKey {
     pub kid: String,
     pub status: String,
     pub created_at: Option<DateTime<Utc>>,
@@ -260,6 +260,6 @@ pub struct IssuerKey {
 
 /// What a rotation of the issuer's key did.
 #[derive(Clone, Debug, Deserialize)]
-pub struct RotatedIssuerKey {
+pub(crate) struct RotatedIssuerKey {
     pub signing: Option<IssuerKey>,
 }

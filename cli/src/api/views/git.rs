@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 /// A Git repository that workspaces use.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Repository {
+pub(crate) struct Repository {
     pub id: String,
     pub key: String,
     #[serde(default)]
@@ -26,7 +26,7 @@ pub struct Repository {
 
 /// The response to connecting a repository.
 #[derive(Clone, Debug, Deserialize)]
-pub struct ConnectedRepository {
+pub(crate) struct ConnectedRepository {
     pub repository: Repository,
     pub webhook_url: Option<String>,
     pub workspace_ids: Vec<String>,
@@ -36,7 +36,7 @@ pub struct ConnectedRepository {
 
 /// The result of a repository's sync task.
 #[derive(Clone, Debug, Deserialize)]
-pub struct SyncResult {
+pub(crate) struct SyncResult {
     pub runs_started: usize,
     pub error: Option<String>,
     pub webhook_error: Option<String>,
@@ -44,7 +44,7 @@ pub struct SyncResult {
 
 /// A webhook delivery.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Delivery {
+pub(crate) struct Delivery {
     pub event: String,
     pub branch: Option<String>,
     pub pull_request_number: Option<i64>,
@@ -56,7 +56,7 @@ pub struct Delivery {
 
 /// How Git starts the runs of a workspace.
 #[derive(Clone, Debug, Deserialize)]
-pub struct WorkspaceGit {
+pub(crate) struct WorkspaceGit {
     pub repository_id: Option<String>,
     pub webhook_enabled: bool,
     pub apply_mode: String,
@@ -73,7 +73,7 @@ pub struct WorkspaceGit {
 /// A pull request or merge request.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct PullRequest {
+pub(crate) struct PullRequest {
     pub id: String,
     pub number: i64,
     pub status: String,
@@ -94,7 +94,7 @@ pub struct PullRequest {
 /// A workspace that a pull request affects.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct PullRequestWorkspace {
+pub(crate) struct PullRequestWorkspace {
     pub name: String,
     pub environment: String,
     pub plan_run_id: Option<String>,
@@ -107,7 +107,7 @@ pub struct PullRequestWorkspace {
 
 /// A link between a user and an account on a forge.
 #[derive(Clone, Debug, Deserialize)]
-pub struct ForgeIdentity {
+pub(crate) struct ForgeIdentity {
     pub id: String,
     pub user_id: String,
     pub host: String,
@@ -117,14 +117,14 @@ pub struct ForgeIdentity {
 
 /// A new link and the one-time code that confirms it.
 #[derive(Clone, Deserialize)]
-pub struct ForgeLinkCode {
+pub(crate) struct ForgeLinkCode {
     pub identity: ForgeIdentity,
     pub code: String,
 }
 
 /// A merged pull request or a manual entry in the changelog.
 #[derive(Clone, Debug, Deserialize)]
-pub struct ChangelogEntry {
+pub(crate) struct ChangelogEntry {
     pub id: String,
     #[serde(default)]
     pub source: String,

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 /// A policy or one of its versions: the newest, where nothing else is said.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Policy {
+pub(crate) struct Policy {
     #[serde(default)]
     pub id: String,
     #[serde(default)]
@@ -23,7 +23,7 @@ pub struct Policy {
 
 /// What was found when a version was looked at.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PolicyCheck {
+pub(crate) struct PolicyCheck {
     pub status: String,
     pub reason: Option<String>,
     #[serde(default)]
@@ -32,7 +32,7 @@ pub struct PolicyCheck {
 
 /// The result of a test over a plan.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PolicyTest {
+pub(crate) struct PolicyTest {
     pub ok: bool,
     #[serde(default)]
     pub rules_evaluated: u64,
@@ -50,14 +50,14 @@ pub struct PolicyTest {
 
 /// A likely mistake in a policy.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PolicyWarning {
+pub(crate) struct PolicyWarning {
     pub policy: String,
     pub text: String,
 }
 
 /// Something that a policy found.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PolicyFinding {
+pub(crate) struct PolicyFinding {
     pub policy: String,
     pub severity: String,
     pub message: String,
@@ -66,14 +66,14 @@ pub struct PolicyFinding {
 
 /// A policy that could not be evaluated.
 #[derive(Clone, Debug, Deserialize)]
-pub struct NotEvaluated {
+pub(crate) struct NotEvaluated {
     pub policy: Option<String>,
     pub reason: String,
 }
 
 /// The result of unit tests.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PolicyVerification {
+pub(crate) struct PolicyVerification {
     pub ok: bool,
     pub reason: Option<String>,
     #[serde(default)]
@@ -82,7 +82,7 @@ pub struct PolicyVerification {
 
 /// How one unit test ended.
 #[derive(Clone, Debug, Deserialize)]
-pub struct PolicyTestOutcome {
+pub(crate) struct PolicyTestOutcome {
     pub name: String,
     pub outcome: String,
     pub reason: Option<String>,

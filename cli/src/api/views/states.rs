@@ -8,13 +8,13 @@ use super::Locked;
 
 /// Whose runs may read a workspace's outputs.
 #[derive(Clone, Debug, Deserialize)]
-pub struct StateConsumers {
+pub(crate) struct StateConsumers {
     pub items: Vec<StateConsumer>,
 }
 
 /// One of them.
 #[derive(Clone, Debug, Deserialize)]
-pub struct StateConsumer {
+pub(crate) struct StateConsumer {
     pub workspace_id: String,
     #[serde(default)]
     pub name: String,
@@ -22,7 +22,7 @@ pub struct StateConsumer {
 
 /// An accepted write of a state.
 #[derive(Clone, Debug, Deserialize)]
-pub struct StateVersion {
+pub(crate) struct StateVersion {
     pub id: String,
     #[serde(default)]
     pub workspace_id: String,
@@ -50,7 +50,7 @@ pub struct StateVersion {
 /// How two versions of a state differ.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct StateDiff {
+pub(crate) struct StateDiff {
     pub added: Vec<String>,
     pub changed: Vec<String>,
     pub removed: Vec<String>,
@@ -60,7 +60,7 @@ pub struct StateDiff {
 
 /// The outputs of a state.
 #[derive(Clone, Debug, Deserialize)]
-pub struct StateOutputs {
+pub(crate) struct StateOutputs {
     pub serial: Option<i64>,
     #[serde(default)]
     pub items: Vec<StateOutput>,
@@ -88,7 +88,7 @@ impl std::fmt::Debug for StateOutput {
 
 /// A resource in the index.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Resource {
+pub(crate) struct Resource {
     pub workspace_name: String,
     pub address: String,
     pub resource_id: Option<String>,
@@ -97,7 +97,7 @@ pub struct Resource {
 
 /// A write that was not accepted and not dropped.
 #[derive(Clone, Debug, Deserialize)]
-pub struct QuarantinedState {
+pub(crate) struct QuarantinedState {
     pub id: String,
     pub serial: Option<i64>,
     #[serde(default)]
@@ -105,12 +105,13 @@ pub struct QuarantinedState {
     #[serde(default)]
     pub size_bytes: i64,
     pub run_id: Option<String>,
+    pub resolution: Option<String>,
     pub created_at: Option<DateTime<Utc>>,
 }
 
 /// The lock of a state.
 #[derive(Clone, Debug, Deserialize)]
-pub struct StateLock {
+pub(crate) struct StateLock {
     pub held: bool,
     pub lock_id: Option<String>,
     pub info: Option<Value>,
@@ -124,7 +125,7 @@ pub struct StateLock {
 
 /// Somebody who asks for it again and again.
 #[derive(Clone, Debug, Deserialize)]
-pub struct LockWaiter {
+pub(crate) struct LockWaiter {
     pub lock_id: String,
     pub who: Option<String>,
     pub operation: Option<String>,

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 /// A stored Terraform variable or environment variable.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Variable {
+pub(crate) struct Variable {
     pub id: String,
     pub key: String,
     /// `terraform` or `env`; absent in responses of older servers.
@@ -23,7 +23,7 @@ pub struct Variable {
 
 /// A named list of variables.
 #[derive(Clone, Debug, Deserialize)]
-pub struct VariableSet {
+pub(crate) struct VariableSet {
     pub id: String,
     pub name: String,
     pub description: Option<String>,
@@ -35,13 +35,13 @@ pub struct VariableSet {
 
 /// A workspace that a variable set is attached to.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Attachment {
+pub(crate) struct Attachment {
     pub workspace_name: String,
 }
 
 /// Merged variables.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Effective {
+pub(crate) struct Effective {
     pub items: Vec<EffectiveVariable>,
     pub fits: bool,
     pub pinned: Option<bool>,
@@ -50,7 +50,7 @@ pub struct Effective {
 
 /// One of them.
 #[derive(Clone, Debug, Deserialize)]
-pub struct EffectiveVariable {
+pub(crate) struct EffectiveVariable {
     pub key: String,
     /// `terraform` or `env`; absent in responses of older servers.
     pub category: Option<String>,
@@ -69,7 +69,7 @@ pub struct EffectiveVariable {
 
 /// Where a value comes from.
 #[derive(Clone, Debug, Deserialize)]
-pub struct VariableSource {
+pub(crate) struct VariableSource {
     pub scope: String,
     pub name: Option<String>,
 }

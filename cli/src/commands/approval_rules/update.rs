@@ -1,7 +1,7 @@
 //! `plumb approval-rule update`
 
 use anyhow::ensure;
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde_json::{Value, json};
 
 use super::limits::{LimitArgs, RemovalArgs};
@@ -12,20 +12,6 @@ use crate::commands::held_applies::Change;
 use crate::commands::lookups::APPROVAL_RULES;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum UpdateCommand {
-    /// Edit an approval rule (admin only). Omitted settings are unchanged.
-    #[command(
-        after_help = "The edit also applies to plans that await approval. If such a plan now meets its rules, approve it again.
-An approved apply that the time window holds follows the new window, and can begin at once.
-
-Examples:
-  plumb approval-rule update data --add-team sre --approvers 2
-  plumb approval-rule update data --remove-user ada@example.com --any-time"
-    )]
-    Update(Box<UpdateArgs>),
-}
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "command-line switches")]
@@ -85,7 +71,7 @@ pub(crate) struct UpdateArgs {
     yes: bool,
 }
 
-pub(super) async fn run(app: &App, UpdateCommand::Update(args): UpdateCommand) -> anyhow::Result<Outcome> {
+pub(super) async fn run(app: &App, args: UpdateArgs) -> anyhow::Result<Outcome> {
     let id = APPROVAL_RULES.id(app, &args.rule).await?;
     let seen = app.client.call(routes::GET_APPROVAL_RULE, [&id]).send().await?;
     let rule: ApprovalRule = seen.read()?;

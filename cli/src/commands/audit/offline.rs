@@ -30,7 +30,7 @@ struct FileVerdict {
 }
 
 /// Verifies a file. Asks no server, so it needs no session.
-pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow::Result<Outcome> {
+pub(crate) fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow::Result<Outcome> {
     let keys: Vec<PublicKey> = keys.iter().map(|key| read_key(key)).collect::<Result<_, _>>()?;
     let unreadable = || format!("cannot read {}", file.display());
     let copy = utf8_copy(file).with_context(unreadable)?;

@@ -47,7 +47,7 @@ const AWS: Kind = Kind {
 
 /// `plumb account aws …`
 #[derive(Debug, Subcommand)]
-pub enum AwsCommand {
+pub(crate) enum AwsCommand {
     /// List the business unit's AWS accounts.
     List {
         #[command(flatten)]
@@ -112,7 +112,7 @@ pub enum AwsCommand {
 
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Display name.
     #[arg(long)]
     name: Option<String>,

@@ -35,7 +35,7 @@ const AZURE: Kind = Kind {
 
 /// `plumb account azure …`
 #[derive(Debug, Subcommand)]
-pub enum AzureCommand {
+pub(crate) enum AzureCommand {
     /// List the business unit's Azure subscriptions.
     List {
         #[command(flatten)]
@@ -88,7 +88,7 @@ With --oidc-audience, CLIENT is the read-only identity for plans. Then set up bo
 
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Display name.
     #[arg(long)]
     name: Option<String>,

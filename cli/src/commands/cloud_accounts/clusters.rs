@@ -29,7 +29,7 @@ const CLUSTER: Kind = Kind {
 
 /// `plumb cluster …`
 #[derive(Debug, Subcommand)]
-pub enum ClusterCommand {
+pub(crate) enum ClusterCommand {
     /// List the business unit's Kubernetes clusters.
     List {
         #[command(flatten)]
@@ -74,7 +74,7 @@ pub enum ClusterCommand {
 
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Name of the cluster.
     #[arg(long)]
     name: Option<String>,

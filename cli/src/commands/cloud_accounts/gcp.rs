@@ -36,7 +36,7 @@ const GCP: Kind = Kind {
 
 /// `plumb account gcp …`
 #[derive(Debug, Subcommand)]
-pub enum GcpCommand {
+pub(crate) enum GcpCommand {
     /// List the business unit's GCP projects.
     List {
         #[command(flatten)]
@@ -86,7 +86,7 @@ pub enum GcpCommand {
 
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
-pub struct Fields {
+pub(crate) struct Fields {
     /// Display name.
     #[arg(long)]
     name: Option<String>,

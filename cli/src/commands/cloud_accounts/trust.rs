@@ -12,7 +12,7 @@ use crate::commands::workspaces;
 use crate::outcome::Outcome;
 
 #[derive(Debug, Args)]
-pub struct TrustArgs {
+pub(crate) struct TrustArgs {
     /// The account's ID in its cloud, its name or its Plumbline ID.
     account: String,
     /// With workload identity, the name or ID of the workspace to trust (default: a placeholder).

@@ -1,7 +1,7 @@
 //! Access that was added outside Terraform: its part of a drift report, and accepting it.
 
 use chrono::Utc;
-use clap::{Args, Subcommand};
+use clap::Args;
 use plumbline_core::delivery::drift::additions::{DriftAcceptance, WorkspaceAdditions};
 use plumbline_core::formats::ids::WorkspaceId;
 use serde_json::json;
@@ -13,29 +13,6 @@ use crate::commands::export::optional;
 use crate::commands::workspaces;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago};
-
-// Not a doc comment: it would replace the help of `plumb drift`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum AdditionCommand {
-    /// Accept access that was added outside Terraform, so that it is no longer drift (admin only).
-    #[command(
-        after_help = "In a pattern, * matches any characters. `plumb drift show` lists additions and acceptances,
-and `plumb exception remove` ends an acceptance.
-
-Examples:
-  plumb drift accept web-prod 0199c5a2-7b1e-7c3d-9f00-5d2f6a1b8c4e --reason 'Vendor access, ticket 4711'
-  plumb drift accept web-prod --address 'module.eks.*' --value 'tcp * from sg-*' --reason 'Load balancer controller'"
-    )]
-    Accept(AcceptArgs),
-    /// Revoke an acceptance, so that its additions are drift again (admin only).
-    #[command(hide = true)]
-    Revoke {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Acceptance ID.
-        acceptance: Uuid,
-    },
-}
 
 /// `plumb drift accept`
 #[derive(Debug, Args)]
@@ -59,14 +36,7 @@ pub(crate) struct AcceptArgs {
     reason: String,
 }
 
-pub(crate) async fn run(app: &App, command: AdditionCommand) -> anyhow::Result<Outcome> {
-    match command {
-        AdditionCommand::Accept(args) => accept(app, args).await,
-        AdditionCommand::Revoke { workspace, acceptance } => revoke(app, &workspace, acceptance).await,
-    }
-}
-
-async fn accept(app: &App, args: AcceptArgs) -> anyhow::Result<Outcome> {
+pub(super) async fn accept(app: &App, args: AcceptArgs) -> anyhow::Result<Outcome> {
     let AcceptArgs { workspace, addition, value, address, attribute, reason } = args;
     let id = workspaces::find_id(app, &workspace).await?;
     let new = json!({ "addition_id": addition, "value": value, "address": address, "attribute": attribute, "reason": reason });
@@ -78,12 +48,6 @@ async fn accept(app: &App, args: AcceptArgs) -> anyhow::Result<Outcome> {
             acceptance.id
         ))
     })
-}
-
-async fn revoke(app: &App, workspace: &str, acceptance: Uuid) -> anyhow::Result<Outcome> {
-    let id = workspaces::find_id(app, workspace).await?;
-    let call = app.client.call(routes::DELETE_DRIFT_ACCEPTANCE, [&id, &acceptance.to_string()]);
-    app.report(&call.send().await?, "Revoked the acceptance.")
 }
 
 /// Prints nothing for a workspace without additions or acceptances.

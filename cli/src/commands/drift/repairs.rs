@@ -17,29 +17,6 @@ use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
-// Not a doc comment: it would replace the help of `plumb drift`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum RepairCommand {
-    /// Start a run that repairs a workspace's drift. It plans the last applied commit, and needs approval as usual.
-    #[command(after_help = "Ctrl-C stops waiting but does not cancel the run.
-Exit codes: 0 the plan was applied; 1 the run failed, could not start or repaired nothing; 3 the plan awaits approval.")]
-    Repair {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Exit without waiting for the plan.
-        #[arg(long)]
-        no_wait: bool,
-    },
-    /// Resume automatic repair in a workspace, after it stopped or a repair did not succeed.
-    Resume {
-        /// Workspace name or ID.
-        workspace: String,
-    },
-    /// Manage the rules that allow drift to be repaired without approval.
-    #[command(subcommand)]
-    Rule(RuleCommand),
-}
-
 #[derive(Debug, Subcommand)]
 pub(crate) enum RuleCommand {
     /// List the business unit's drift repair rules.
@@ -78,15 +55,15 @@ pub(crate) struct CreateArgs {
     attributes: Vec<String>,
 }
 
-pub(crate) async fn run(app: &App, command: RepairCommand) -> anyhow::Result<Outcome> {
+pub(super) async fn resume(app: &App, workspace: &str) -> anyhow::Result<Outcome> {
+    let id = workspaces::find_id(app, workspace).await?;
+    let resumed = app.client.call(routes::RESUME_DRIFT_REPAIR, [&id]).send().await?;
+    app.report(&resumed, "Resumed automatic drift repair.")
+}
+
+pub(super) async fn run_rule(app: &App, command: RuleCommand) -> anyhow::Result<Outcome> {
     match command {
-        RepairCommand::Repair { workspace, no_wait } => repair(app, &workspace, no_wait).await,
-        RepairCommand::Resume { workspace } => {
-            let id = workspaces::find_id(app, &workspace).await?;
-            let resumed = app.client.call(routes::RESUME_DRIFT_REPAIR, [&id]).send().await?;
-            app.report(&resumed, "Resumed automatic drift repair.")
-        }
-        RepairCommand::Rule(RuleCommand::List { page }) => {
+        RuleCommand::List { page } => {
             let rules = app.client.call(routes::LIST_DRIFT_REPAIR_RULES, []).page(&page).send().await?;
             let table = Table::new(&["ID", "NAME", "WORKSPACES", "RESOURCE TYPES", "ATTRIBUTES"]);
             let empty = "No drift repair rules; every repair needs approval.";
@@ -95,9 +72,9 @@ pub(crate) async fn run(app: &App, command: RepairCommand) -> anyhow::Result<Out
                 [rule.id.to_string(), rule.name, rule.selector.to_string(), types, attributes]
             })
         }
-        RepairCommand::Rule(RuleCommand::Show(args)) => rules::show(app, &args, Some("drift_repair")).await,
-        RepairCommand::Rule(RuleCommand::Create(args)) => create(app, *args).await,
-        RepairCommand::Rule(RuleCommand::Delete { rule }) => {
+        RuleCommand::Show(args) => rules::show(app, &args, Some("drift_repair")).await,
+        RuleCommand::Create(args) => create(app, *args).await,
+        RuleCommand::Delete { rule } => {
             let id = DRIFT_REPAIR_RULES.id(app, &rule).await?;
             let call = app.client.call(routes::DELETE_DRIFT_REPAIR_RULE, [&id]);
             app.report(&call.send().await?, "Deleted the drift repair rule.")
@@ -105,7 +82,7 @@ pub(crate) async fn run(app: &App, command: RepairCommand) -> anyhow::Result<Out
     }
 }
 
-async fn repair(app: &App, workspace: &str, no_wait: bool) -> anyhow::Result<Outcome> {
+pub(super) async fn repair(app: &App, workspace: &str, no_wait: bool) -> anyhow::Result<Outcome> {
     let id = workspaces::find_id(app, workspace).await?;
     let started = match app.client.call(routes::START_DRIFT_REPAIR, [&id]).creates(None).send().await {
         Err(error) if is_unrepairable(&error) => {

@@ -50,7 +50,7 @@ pub(crate) struct Update {
     unprotect: bool,
 }
 
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Args)]
 pub(crate) struct Options {
     /// Preview the change without making it. Exits with 1 if it would be refused.
     #[arg(long, conflicts_with = "wait")]

@@ -10,7 +10,7 @@ use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 
-#[derive(Default, Args)]
+#[derive(Args)]
 #[group(multiple = false)]
 pub(crate) struct Recovery {
     /// Cancel a deletion that has not destroyed anything, or whose Terraform destroy has failed.

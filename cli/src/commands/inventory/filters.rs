@@ -12,7 +12,7 @@ const STATUSES: [&str; 7] =
 
 /// Which assets to select. All conditions must hold.
 #[derive(Debug, Args)]
-pub struct Filters {
+pub(crate) struct Filters {
     /// Filter by class.
     #[arg(long, value_parser = STATUSES)]
     pub(super) status: Option<String>,

@@ -14,7 +14,7 @@ use crate::output::{Screen, Table, ago};
 
 /// `plumb inventory ignore …`
 #[derive(Debug, Subcommand)]
-pub enum IgnoreCommand {
+pub(crate) enum IgnoreCommand {
     /// Add an ignore rule (admin only). It does not apply to assets that are in a state.
     #[command(after_help = "In a pattern, * matches any characters.
 
@@ -45,7 +45,7 @@ Examples:
 /// What a rule matches.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-pub struct Pattern {
+pub(crate) struct Pattern {
     /// Pattern for the ARN, Azure resource ID or GCP full resource name.
     #[arg(long, value_name = "PATTERN")]
     arn: Option<String>,

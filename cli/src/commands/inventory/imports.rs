@@ -21,7 +21,7 @@ const ASSETS_MAX: usize = 1_000;
 
 /// `plumb inventory import-blocks`
 #[derive(Debug, Args)]
-pub struct ImportArgs {
+pub(crate) struct ImportArgs {
     /// ARNs, cloud resource IDs such as vpc-0a1b2c, or inventory IDs (default: all unmanaged assets that match the
     /// filters).
     #[arg(value_name = "ARN_OR_ID", conflicts_with = "Filters")]

@@ -29,11 +29,11 @@ Examples:
   plumb repo connect git@git.example.com:acme/infra.git --git-host gitea --api-credential bot
   plumb repo connect https://github.com/acme/infra --poll-only --workspace web-prod"
 )]
-pub struct ConnectArgs {
+pub(crate) struct ConnectArgs {
     /// Git repository URL.
     url: String,
     /// Product that hosts the repository. Required for a self-hosted Git host.
-    #[arg(long = "git-host", alias = "forge", value_enum, value_name = "PRODUCT")]
+    #[arg(long = "git-host", value_enum, value_name = "PRODUCT")]
     forge: Option<Forge>,
     /// Git credential for the Git host's API (default: the repository's HTTPS clone credential).
     #[arg(long, value_name = "NAME_OR_ID")]

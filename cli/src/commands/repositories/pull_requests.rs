@@ -14,7 +14,7 @@ use crate::output::{Screen, Table, facts};
 
 /// `plumb repo pulls`
 #[derive(Debug, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Repository ID, URL or OWNER/NAME (default: all repositories).
     repo: Option<String>,
     /// Filter by status.

@@ -15,19 +15,6 @@ use crate::commands::workspaces::pair;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table};
 
-// Not a doc comment: it would replace the help of `plumb repo`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum RuleExtension {
-    /// Manage the rules that create workspaces for new directories, or ignore directories.
-    Rule {
-        /// Repository ID, URL or OWNER/NAME (default: the only repository).
-        #[arg(long, global = true)]
-        repo: Option<String>,
-        #[command(subcommand)]
-        command: RuleCommand,
-    },
-}
-
 #[derive(Debug, Subcommand)]
 pub(crate) enum RuleCommand {
     /// List the rules. The first that matches a directory applies.
@@ -113,9 +100,8 @@ struct Workspace {
     tags: BTreeMap<String, String>,
 }
 
-pub(crate) async fn run(app: &App, extension: RuleExtension) -> anyhow::Result<Outcome> {
-    let RuleExtension::Rule { repo, command } = extension;
-    let id = find_id_or_only(app, repo.as_deref(), "--repo").await?;
+pub(crate) async fn run(app: &App, repo: Option<&str>, command: RuleCommand) -> anyhow::Result<Outcome> {
+    let id = find_id_or_only(app, repo, "--repo").await?;
     let update = |change| app.client.call(routes::UPDATE_DIRECTORY_RULES, [&id]).body(change);
     let call = match command {
         RuleCommand::List => app.client.call(routes::LIST_DIRECTORY_RULES, [&id]),

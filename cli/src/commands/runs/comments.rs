@@ -14,7 +14,7 @@ use crate::output::ago;
 
 /// `plumb run comments`
 #[derive(Debug, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Run ID or short ID.
     run: Uuid,
     #[command(flatten)]

@@ -27,7 +27,7 @@ const EXECUTOR_PREFIX: &str = "plumbline: ";
 
 /// Where the logs go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Logs {
+pub(crate) enum Logs {
     /// Nowhere.
     Hidden,
     /// To stderr, as progress beside the answer.
@@ -38,7 +38,7 @@ pub enum Logs {
 
 impl Logs {
     /// For a command whose answer is the run.
-    pub fn beside(screen: &Screen) -> Self {
+    pub(crate) fn beside(screen: &Screen) -> Self {
         if screen.json || screen.quiet { Self::Hidden } else { Self::Progress }
     }
 }
@@ -71,7 +71,7 @@ impl Pace {
 
 /// A run under watch.
 #[derive(Debug)]
-pub struct Follow<'a> {
+pub(crate) struct Follow<'a> {
     app: &'a App,
     run_id: String,
     logs: Logs,
@@ -85,7 +85,7 @@ pub struct Follow<'a> {
 
 impl<'a> Follow<'a> {
     /// Shows everything since the run began.
-    pub fn from_beginning(app: &'a App, run_id: &str, logs: Logs) -> Self {
+    pub(crate) fn from_beginning(app: &'a App, run_id: &str, logs: Logs) -> Self {
         Self {
             app,
             run_id: run_id.into(),
@@ -99,7 +99,7 @@ impl<'a> Follow<'a> {
     }
 
     /// Shows only what happens from now on.
-    pub async fn from_now(app: &'a App, run_id: &str, logs: Logs) -> anyhow::Result<Self> {
+    pub(crate) async fn from_now(app: &'a App, run_id: &str, logs: Logs) -> anyhow::Result<Self> {
         let mut follow = Self::from_beginning(app, run_id, logs);
         for step in follow.steps().await? {
             let seen = Seen {
@@ -316,7 +316,7 @@ pub(in crate::commands) async fn until_settled(
 }
 
 /// Watches to the end and says how the run went.
-pub async fn finish(app: &App, follow: Follow<'_>) -> anyhow::Result<Outcome> {
+pub(crate) async fn finish(app: &App, follow: Follow<'_>) -> anyhow::Result<Outcome> {
     Ok(outcome_of(watch_and_report(app, follow).await?.as_ref()))
 }
 

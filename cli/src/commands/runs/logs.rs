@@ -22,7 +22,7 @@ use crate::output::Screen;
   plumb logs 6a1b8c4e --step 4        # print one step's raw log
 
 With --json, prints one chunk of a step's log and its offsets: --step N [--offset BYTES] [--limit BYTES].")]
-pub struct LogsArgs {
+pub(crate) struct LogsArgs {
     /// Run ID or short ID.
     run: Uuid,
     /// Stream logs until the run finishes or awaits approval.

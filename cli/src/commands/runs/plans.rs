@@ -29,7 +29,7 @@ pub(in crate::commands) enum Depth {
 
 /// Which changes.
 #[derive(Debug, Args)]
-pub struct ChangesArgs {
+pub(crate) struct ChangesArgs {
     /// Run ID or short ID.
     run: Uuid,
     /// Filter by a change's highest risk class, such as `destroy`, `iam_widening` or `stateful_destroy`.

@@ -21,7 +21,7 @@ use crate::outcome::Outcome;
 
 /// `plumb run plan|apply|destroy|drift`
 #[derive(Debug, Args)]
-pub struct TriggerArgs {
+pub(crate) struct TriggerArgs {
     /// Workspace name or ID.
     #[arg(required = true)]
     workspace: Option<String>,

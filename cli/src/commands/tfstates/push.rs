@@ -31,7 +31,7 @@ To migrate state from another backend, use: plumb workspace adopt
 Examples:
   plumb state pull web-prod -o web-prod.tfstate
   plumb state push web-prod web-prod.tfstate")]
-pub struct PushArgs {
+pub(crate) struct PushArgs {
     /// Workspace name or ID.
     workspace: String,
     /// Path of the state file.

@@ -4,7 +4,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use clap::Subcommand;
+use clap::Args;
 use plumbline_core::formats::variables::files;
 use plumbline_core::formats::variables::imports::{FILE_BYTES_MAX, InvalidFile};
 use serde::Deserialize;
@@ -17,35 +17,31 @@ use crate::failure::Usage;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, confirm};
 
-// Not a doc comment: it would replace the help of `plumb var`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum ImportCommand {
-    /// Import a .tfvars, .tfvars.json or .env file. Shows the changes first.
-    #[command(
-        after_help = "Secrets stay secret; credentials and sensitive variables become secret. An error imports nothing.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Secrets stay secret; credentials and sensitive variables become secret. An error imports nothing.
 
 Examples:
   plumb var import prod.tfvars --workspace web-prod
   plumb var import .env --variable-set cloudflare --secret ZONE_KEY --yes"
-    )]
-    Import {
-        /// File to import, or - for stdin.
-        file: PathBuf,
-        #[command(flatten)]
-        owner: OwnerArgs,
-        /// Format of the file (default: detected from its name, then from its content).
-        #[arg(long, value_parser = ["tfvars", "json", "env"])]
-        format: Option<String>,
-        /// Also store this variable as a secret. Can be repeated.
-        #[arg(long, value_name = "KEY")]
-        secret: Vec<String>,
-        /// Show the changes without making them.
-        #[arg(long)]
-        dry_run: bool,
-        /// Skip the confirmation prompt.
-        #[arg(long, short, conflicts_with = "dry_run")]
-        yes: bool,
-    },
+)]
+pub(crate) struct ImportArgs {
+    /// File to import, or - for stdin.
+    file: PathBuf,
+    #[command(flatten)]
+    owner: OwnerArgs,
+    /// Format of the file (default: detected from its name, then from its content).
+    #[arg(long, value_parser = ["tfvars", "json", "env"])]
+    format: Option<String>,
+    /// Also store this variable as a secret. Can be repeated.
+    #[arg(long, value_name = "KEY")]
+    secret: Vec<String>,
+    /// Show the changes without making them.
+    #[arg(long)]
+    dry_run: bool,
+    /// Skip the confirmation prompt.
+    #[arg(long, short, conflicts_with = "dry_run")]
+    yes: bool,
 }
 
 #[derive(Deserialize)]
@@ -72,8 +68,8 @@ impl Imported {
     }
 }
 
-pub(crate) async fn run(app: &App, command: ImportCommand) -> anyhow::Result<Outcome> {
-    let ImportCommand::Import { file, owner, format, secret, dry_run, yes } = command;
+pub(crate) async fn run(app: &App, args: ImportArgs) -> anyhow::Result<Outcome> {
+    let ImportArgs { file, owner, format, secret, dry_run, yes } = args;
     let content = files::encode(&read(&file)?);
     let file_name = file.file_name().map(|name| name.to_string_lossy());
     let call = match Owner::find(app, &owner, yes).await? {

@@ -47,7 +47,7 @@ Examples:
 
 Exit codes: 0 no plan has changes, 4 a plan has changes, 1 an adoption or a plan failed."
 )]
-pub struct AdoptArgs {
+pub(crate) struct AdoptArgs {
     /// Workspace names or IDs.
     #[arg(value_name = "WORKSPACE", required_unless_present = "all")]
     workspaces: Vec<String>,

@@ -1,6 +1,6 @@
 //! Settings by path: `plumb workspace assign`, and `--assign` of `discover` and `import`.
 
-use clap::Subcommand;
+use clap::Args;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -19,36 +19,32 @@ const SETTINGS: [(&str, &str); 5] = [
     ("azure-subscription", "azure_subscription_id"),
 ];
 
-// Not a doc comment: it would replace the help of `plumb workspace`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum AssignCommand {
-    /// Set the environment, account and region of workspaces by path (admin only). Shows the changes first.
-    #[command(
-        after_help = "A pattern selects the workspaces whose directory or var file is at or below it. * matches within one
+#[derive(Debug, Args)]
+#[command(
+    after_help = "A pattern selects the workspaces whose directory or var file is at or below it. * matches within one
 name, and . selects all. Setting the environment also confirms a guess.
 
 Example:
   plumb workspace assign '.:environment=dev' 'live/*/prod:environment=prod,account=123456789012'"
-    )]
-    Assign {
-        /// A path pattern and its settings: environment, account, region, gcp-project or azure-subscription. Later ones
-        /// win.
-        #[arg(required = true, value_name = "PATTERN:SETTING=VALUE,...", value_parser = parse)]
-        assignments: Vec<Value>,
-        /// Change only the workspaces of this repository.
-        #[arg(long, value_name = "URL")]
-        repo_url: Option<String>,
-        /// Show the changes without making them.
-        #[arg(long)]
-        dry_run: bool,
-        /// Let workspaces leave approval rules, and let grants, automation rules and self-approving schedules follow them
-        /// into a new environment.
-        #[arg(long)]
-        confirm_access: bool,
-        /// Skip the confirmation prompt.
-        #[arg(long, short, conflicts_with = "dry_run")]
-        yes: bool,
-    },
+)]
+pub(crate) struct AssignArgs {
+    /// A path pattern and its settings: environment, account, region, gcp-project or azure-subscription. Later ones
+    /// win.
+    #[arg(required = true, value_name = "PATTERN:SETTING=VALUE,...", value_parser = parse)]
+    assignments: Vec<Value>,
+    /// Change only the workspaces of this repository.
+    #[arg(long, value_name = "URL")]
+    repo_url: Option<String>,
+    /// Show the changes without making them.
+    #[arg(long)]
+    dry_run: bool,
+    /// Let workspaces leave approval rules, and let grants, automation rules and self-approving schedules follow them
+    /// into a new environment.
+    #[arg(long)]
+    confirm_access: bool,
+    /// Skip the confirmation prompt.
+    #[arg(long, short, conflicts_with = "dry_run")]
+    yes: bool,
 }
 
 #[derive(Deserialize)]
@@ -89,8 +85,8 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
     Ok(assignment)
 }
 
-pub(crate) async fn run(app: &App, command: AssignCommand) -> anyhow::Result<Outcome> {
-    let AssignCommand::Assign { assignments, repo_url, dry_run, confirm_access, yes } = command;
+pub(crate) async fn run(app: &App, args: AssignArgs) -> anyhow::Result<Outcome> {
+    let AssignArgs { assignments, repo_url, dry_run, confirm_access, yes } = args;
     let send = |dry_run: bool| {
         let fields = json!({
             "assignments": assignments, "repo_url": repo_url, "dry_run": dry_run,

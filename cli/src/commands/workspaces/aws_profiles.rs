@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clap::Subcommand;
+use clap::Args;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -11,24 +11,20 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
-// Not a doc comment: it would replace the help of `plumb workspace`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum AwsProfileCommand {
-    /// List, link or remove the AWS accounts that a workspace's code selects with `profile`.
-    #[command(after_help = "Examples:
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
   plumb workspace aws-profiles web-prod
   plumb workspace aws-profiles web-prod workload=111111111111 dns=222222222222
   plumb workspace aws-profiles web-prod --remove dns")]
-    AwsProfiles {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Profile name and the ID of a registered AWS account. Other profiles are kept.
-        #[arg(value_name = "NAME=ACCOUNT_ID", value_parser = link)]
-        links: Vec<(String, String)>,
-        /// Remove this profile. Repeatable.
-        #[arg(long, value_name = "NAME")]
-        remove: Vec<String>,
-    },
+pub(crate) struct ProfileArgs {
+    /// Workspace name or ID.
+    workspace: String,
+    /// Profile name and the ID of a registered AWS account. Other profiles are kept.
+    #[arg(value_name = "NAME=ACCOUNT_ID", value_parser = link)]
+    links: Vec<(String, String)>,
+    /// Remove this profile. Repeatable.
+    #[arg(long, value_name = "NAME")]
+    remove: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -37,8 +33,8 @@ struct Linked {
     aws_profiles: BTreeMap<String, String>,
 }
 
-pub(crate) async fn run(app: &App, command: AwsProfileCommand) -> anyhow::Result<Outcome> {
-    let AwsProfileCommand::AwsProfiles { workspace, links, remove } = command;
+pub(crate) async fn run(app: &App, args: ProfileArgs) -> anyhow::Result<Outcome> {
+    let ProfileArgs { workspace, links, remove } = args;
     let id = super::find_id(app, &workspace).await?;
     let linked = links.into_iter().map(|(name, account)| (name, Some(account)));
     let changes: BTreeMap<_, _> = remove.into_iter().map(|name| (name, None)).chain(linked).collect();

@@ -1,7 +1,7 @@
 //! Workspaces that keep their backend: the options of `create` and `update`, and `plumb workspace accept-backend`.
 
 use chrono::Utc;
-use clap::{Args, Subcommand};
+use clap::Args;
 use plumbline_core::state_backend::tfstates::ExternalStateView;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -71,20 +71,16 @@ impl BackendFields {
     }
 }
 
-// Not a doc comment: it would replace the help of `plumb workspace`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum BackendCommand {
-    /// Accept a new, moved or replaced state in a workspace's own backend (admin only).
-    AcceptBackend {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Run whose backend and state to accept (default: the tracked branch's run that did not find the pinned state).
-        #[arg(long, value_name = "ID")]
-        run: Option<Uuid>,
-        /// Declare a new stack before its first run, which may then find a backend without a state.
-        #[arg(long, conflicts_with = "run")]
-        start_empty: bool,
-    },
+#[derive(Debug, Args)]
+pub(crate) struct AcceptArgs {
+    /// Workspace name or ID.
+    workspace: String,
+    /// Run whose backend and state to accept (default: the tracked branch's run that did not find the pinned state).
+    #[arg(long, value_name = "ID")]
+    run: Option<Uuid>,
+    /// Declare a new stack before its first run, which may then find a backend without a state.
+    #[arg(long, conflicts_with = "run")]
+    start_empty: bool,
 }
 
 /// What a workspace's document says about its backend. Servers up to 0.2.0 send none of it.
@@ -122,8 +118,8 @@ impl KeptBackend {
     }
 }
 
-pub(crate) async fn run(app: &App, command: BackendCommand) -> anyhow::Result<Outcome> {
-    let BackendCommand::AcceptBackend { workspace: name, run, start_empty } = command;
+pub(crate) async fn accept(app: &App, args: AcceptArgs) -> anyhow::Result<Outcome> {
+    let AcceptArgs { workspace: name, run, start_empty } = args;
     let current = get(app, &name).await?;
     let id = current.read::<crate::api::views::Workspace>()?.id;
     let body = match (run, current.read::<KeptBackend>()?.external_state.and_then(|state| state.unaccepted)) {

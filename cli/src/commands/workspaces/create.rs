@@ -19,7 +19,7 @@ use crate::outcome::Outcome;
 /// The kind of a new workspace.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
-pub enum Kind {
+pub(crate) enum Kind {
     /// A Terraform or OpenTofu root module.
     Terraform,
     /// A Helm release.

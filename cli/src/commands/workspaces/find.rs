@@ -16,7 +16,7 @@ const PAGES_MAX: usize = 20;
 const CANDIDATES_MAX: usize = 10;
 
 /// The id of a workspace given by id, by name, or by name and environment: `web@prod`.
-pub async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
+pub(crate) async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
     if let Ok(id) = text.parse::<Uuid>() {
         return Ok(id.to_string());
     }
@@ -61,7 +61,7 @@ pub(crate) async fn find_ids(app: &App, texts: &[String]) -> anyhow::Result<Opti
 }
 
 /// The workspace itself.
-pub async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
+pub(crate) async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
     let id = find_id(app, text).await?;
     app.client.call(routes::GET_WORKSPACE, [&id]).send().await
 }

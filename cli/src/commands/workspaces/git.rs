@@ -23,7 +23,7 @@ Examples:
   plumb workspace git web-prod   # show the settings
   plumb workspace git web-prod --enable --trigger-path 'scripts/**' --depends-on network-prod"
 )]
-pub struct GitArgs {
+pub(crate) struct GitArgs {
     /// Workspace name or ID.
     workspace: String,
     /// Let pushes and pull requests start runs.

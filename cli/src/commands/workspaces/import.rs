@@ -63,7 +63,7 @@ pub(super) struct Repository {
 
 /// `plumb workspace discover`
 #[derive(Debug, Args)]
-pub struct DiscoverArgs {
+pub(crate) struct DiscoverArgs {
     #[command(flatten)]
     repository: Repository,
 }
@@ -77,7 +77,7 @@ pub struct DiscoverArgs {
 
 An entry needs a path. It can set name, environment, aws_account_id, region, gcp_project_id,
 azure_subscription_id, kind, tool, tool_version, cluster_id, var_files, terraform_workspace, variant, trigger_paths, depends_on, atlantis_project and ignore_move.")]
-pub struct ImportArgs {
+pub(crate) struct ImportArgs {
     #[command(flatten)]
     repository: Repository,
     /// JSON file with a list of entries, or with the output of `discover --json`.
@@ -93,7 +93,7 @@ pub struct ImportArgs {
     #[arg(long, requires = "check")]
     include_new: bool,
     /// Let pushes and pull requests start runs in the new workspaces.
-    #[arg(long = "runs-from-git", alias = "opt-in", conflicts_with = "no_wait")]
+    #[arg(long = "runs-from-git", conflicts_with = "no_wait")]
     opt_in: bool,
 }
 

@@ -8,14 +8,10 @@ use crate::api::routes;
 use crate::api::views::Workspace;
 use crate::app::App;
 use crate::commands::held_applies::Change;
-use crate::commands::state_locks::{self, LockCommand};
-use crate::failure::Usage;
 use crate::outcome::Outcome;
 
 #[derive(Args)]
 #[command(
-    subcommand_negates_reqs = true,
-    override_usage = "plumb lock [OPTIONS] --reason <REASON> <WORKSPACE>",
     after_help = "Plans and drift checks can still start. For Terraform's state lock, see `plumb state show-lock`.
 
 Example:
@@ -23,34 +19,23 @@ Example:
 )]
 pub(crate) struct LockArgs {
     /// Workspace name or ID.
-    #[arg(required = true)]
-    workspace: Option<String>,
+    workspace: String,
     /// Reason for the lock, shown to other users.
-    #[arg(long, required = true)]
-    reason: Option<String>,
-    #[command(subcommand)]
-    state_lock: Option<LockCommand>,
+    #[arg(long)]
+    reason: String,
 }
 
 #[derive(Args)]
 pub(crate) struct UnlockArgs {
     /// Workspace name or ID.
-    pub(super) workspace: String,
+    workspace: String,
     /// Skip the confirmation prompt, which appears only at a terminal and if applies are held.
     #[arg(long, short)]
-    pub(super) yes: bool,
+    yes: bool,
 }
 
-pub(crate) async fn run(app: &App, args: LockArgs) -> anyhow::Result<Outcome> {
-    match (args.workspace, args.reason, args.state_lock) {
-        (Some(workspace), Some(reason), None) => lock(app, &workspace, &reason).await,
-        (None, None, Some(command)) => state_locks::run(app, command).await,
-        _ => Err(Usage::error("to lock a workspace named show or release, pass it as --workspace NAME")),
-    }
-}
-
-pub(super) async fn lock(app: &App, workspace: &str, reason: &str) -> anyhow::Result<Outcome> {
-    let id = find_id(app, workspace).await?;
+pub(crate) async fn lock(app: &App, LockArgs { workspace, reason }: LockArgs) -> anyhow::Result<Outcome> {
+    let id = find_id(app, &workspace).await?;
     let call = app.client.call(routes::LOCK_WORKSPACE, [&id]).body(json!({ "reason": reason }));
     app.show(&call.send().await?, |screen, workspace: Workspace| {
         screen.print(&format!("Locked {}. Only plans and drift checks can start.", workspace.name))

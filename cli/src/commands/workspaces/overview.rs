@@ -1,7 +1,6 @@
 //! `plumb workspace set-description` and `plumb workspace deployment`.
 
 use chrono::{DateTime, Utc};
-use clap::Subcommand;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -10,23 +9,6 @@ use crate::app::App;
 use crate::commands::source_uploads::Upload;
 use crate::outcome::Outcome;
 use crate::output::{Screen, ago, facts};
-
-// Not a doc comment: it would replace the help of `plumb workspace`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum OverviewCommand {
-    /// Set a workspace's description (admin only).
-    SetDescription {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Plain text of at most 1,000 characters. Empty text removes the description.
-        text: String,
-    },
-    /// Show a workspace's deployed commit, monthly cost and Helm release.
-    Deployment {
-        /// Workspace name or ID.
-        workspace: String,
-    },
-}
 
 #[derive(Deserialize)]
 struct Deployment {
@@ -67,22 +49,18 @@ struct Installed {
     object_count: u64,
 }
 
-pub(crate) async fn run(app: &App, command: OverviewCommand) -> anyhow::Result<Outcome> {
-    match command {
-        OverviewCommand::SetDescription { workspace, text } => {
-            let id = super::find_id(app, &workspace).await?;
-            let call = app.client.call(routes::SET_WORKSPACE_DESCRIPTION, [&id]);
-            let done =
-                if text.trim().is_empty() { "Removed the description." } else { "Set the description." };
-            app.report(&call.body(json!({ "description": text })).send().await?, done)
-        }
-        OverviewCommand::Deployment { workspace } => {
-            let id = super::find_id(app, &workspace).await?;
-            let deployment = app.client.call(routes::GET_WORKSPACE_DEPLOYMENT, [&id]).send().await?;
-            app.look_up(&deployment, &["incomplete_run_id"]).await;
-            app.show(&deployment, print)
-        }
-    }
+pub(super) async fn set_description(app: &App, workspace: &str, text: &str) -> anyhow::Result<Outcome> {
+    let id = super::find_id(app, workspace).await?;
+    let call = app.client.call(routes::SET_WORKSPACE_DESCRIPTION, [&id]);
+    let done = if text.trim().is_empty() { "Removed the description." } else { "Set the description." };
+    app.report(&call.body(json!({ "description": text })).send().await?, done)
+}
+
+pub(super) async fn deployment(app: &App, workspace: &str) -> anyhow::Result<Outcome> {
+    let id = super::find_id(app, workspace).await?;
+    let deployment = app.client.call(routes::GET_WORKSPACE_DEPLOYMENT, [&id]).send().await?;
+    app.look_up(&deployment, &["incomplete_run_id"]).await;
+    app.show(&deployment, print)
 }
 
 fn print(

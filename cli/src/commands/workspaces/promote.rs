@@ -16,7 +16,7 @@ use crate::outcome::Outcome;
   plumb workspace promote web@dev --aws-account-id 222222222222
   plumb run show RUN
   plumb approve RUN")]
-pub struct PromoteArgs {
+pub(crate) struct PromoteArgs {
     /// Name or ID of the workspace whose last applied commit to promote.
     workspace: String,
     /// Name or ID of the target workspace in the next environment (default: the previous target, or the workspace whose

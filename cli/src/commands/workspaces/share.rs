@@ -16,7 +16,7 @@ use crate::output::{Screen, Table};
   plumb workspace share-state network --with web --with batch
   plumb workspace share-state network   # show the current list
   plumb workspace share-state network --nobody   # stop sharing")]
-pub struct ShareArgs {
+pub(crate) struct ShareArgs {
     /// Name or ID of the workspace whose outputs are shared.
     workspace: String,
     /// Workspace (name or ID) allowed to read the outputs; repeat for more. Replaces the existing list.

@@ -12,14 +12,14 @@ use crate::outcome::Outcome;
 #[derive(Debug, Args)]
 pub(crate) struct UnblockArgs {
     /// Workspace name or ID.
-    pub(super) workspace: String,
+    workspace: String,
     /// Summary of what you checked and fixed, recorded in the audit log.
     #[arg(long)]
-    pub(super) note: String,
+    note: String,
     /// After a database restore, continue without the newer or missing state. The next apply may create its
     /// resources a second time.
     #[arg(long)]
-    pub(super) discard_newer_state: bool,
+    discard_newer_state: bool,
 }
 
 pub(crate) async fn run(app: &App, args: UnblockArgs) -> anyhow::Result<Outcome> {

@@ -173,7 +173,7 @@ async fn refusal(
     };
     Ok(format!(
         "{MOVED} {}, and was not followed because {why}; to follow it, run {updates}{more}, then \
-         `plumb repo connect {} --forge {}`",
+         `plumb repo connect {} --git-host {}`",
         moved.key,
         moved.url_for(&repository.url),
         repository.forge

@@ -19,9 +19,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let runs = [run("applied", "applied", &[]), run("cancelled", "unknown", &["a fact is missing"])];
     let notices = json!({ "items": [{ "id": id('L'), "workspace_id": id('W'), "code": "ignored_setting", "summary": "Ignored" }] });
     vec![
-        ("GET /accepted-notices", 200, notices.clone()),
         ("POST /accepted-notices", 200, notices),
-        ("DELETE /accepted-notices/L", 204, Value::Null),
         ("GET /auto-apply-rules", 200, json!({ "items": [rule.clone()] })),
         ("POST /auto-apply-rules", 201, rule.clone()),
         ("POST /auto-apply-rules/dry-run", 200, json!({ "warnings": [], "runs": runs })),
@@ -65,18 +63,6 @@ pub(super) fn rows() -> Vec<Row> {
             DRY_RUN,
         ),
         (
-            "auto-apply update dev --allow aws_sqs_* --allow aws_ecs_service:task_definition",
-            r#"PATCH /auto-apply-rules/L {"allow":["aws_sqs_*","aws_ecs_service:task_definition"]}"#,
-            Get("PATCH /auto-apply-rules/L"),
-            RULE,
-        ),
-        (
-            "auto-apply update dev --allow none",
-            r#"PATCH /auto-apply-rules/L {"allow":[]}"#,
-            Get("PATCH /auto-apply-rules/L"),
-            RULE,
-        ),
-        (
             "auto-apply update dev --only aws_sqs_* --waive none",
             r#"PATCH /auto-apply-rules/L {"limits":["aws_sqs_*"],"waivers":[]}"#,
             Get("PATCH /auto-apply-rules/L"),
@@ -95,22 +81,10 @@ pub(super) fn rows() -> Vec<Row> {
             RULE,
         ),
         (
-            "auto-apply accept-notice R ignored_setting",
+            "exception accept-warning R ignored_setting",
             r#"POST /accepted-notices {"code":"ignored_setting","run_id":"R"}"#,
             Get("POST /accepted-notices"),
             NOTICES,
-        ),
-        (
-            "auto-apply notices -w W",
-            "GET /accepted-notices?workspace_id=W",
-            Get("GET /accepted-notices"),
-            NOTICES,
-        ),
-        (
-            "auto-apply revoke-notice L",
-            "DELETE /accepted-notices/L",
-            Nothing,
-            "Revoked the accepted warning.",
         ),
         ("auto-apply delete dev", "DELETE /auto-apply-rules/L", Nothing, "Deleted the auto-apply rule."),
     ]

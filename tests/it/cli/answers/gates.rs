@@ -25,7 +25,6 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("GET /workspaces/W/baseline", 200, json!({ "items": [entry] })),
         ("POST /workspaces/W/baseline", 200, change),
         ("DELETE /workspaces/W/baseline", 204, Value::Null),
-        ("GET /gate-waivers", 200, json!({ "items": [waiver.clone()] })),
         ("POST /gate-waivers", 201, waiver),
         ("DELETE /gate-waivers/L", 204, Value::Null),
         ("GET /approval-rules", 200, json!({ "items": [rule.clone()] })),
@@ -41,33 +40,26 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
 pub(super) fn rows() -> Vec<Row> {
     vec![
         (
-            "waiver list",
-            "GET /gate-waivers",
-            Get("GET /gate-waivers"),
-            "ID GATE RULE RESOURCE EXPIRES REASON\nL scan CKV_1 * 2027-01-31 known",
-        ),
-        (
-            "waiver create scan CKV_1 --reason known --workspace W",
+            "exception waive scan CKV_1 --reason known --workspace W",
             r#"POST /gate-waivers {"days":30,"gate":"scan","reason":"known","rule":"CKV_1","workspace_id":"W"}"#,
             Get("POST /gate-waivers"),
             "Waived CKV_1 until 2027-01-31, starting with the next plan.",
         ),
-        ("waiver end L", "DELETE /gate-waivers/L", Nothing, "Ended the waiver, starting with the next plan."),
         (
-            "baseline show W",
+            "exception baseline show W",
             "GET /workspaces/W/baseline",
             Get("GET /workspaces/W/baseline"),
             "RULE RESOURCE REASON\nCKV_1 a.b known",
         ),
         (
-            "baseline accept W --reason known --yes",
+            "exception baseline accept W --reason known --yes",
             r#"POST /workspaces/W/baseline {"dry_run":false,"reason":"known","run_id":"R"}"#,
             Get("POST /workspaces/W/baseline"),
             "Accepted 1 finding, starting with the next plan.\n\
              Blocking findings that the run did not store: 7. Plan again, then accept again to add them.",
         ),
         (
-            "baseline clear W --yes",
+            "exception baseline clear W --yes",
             "DELETE /workspaces/W/baseline",
             Nothing,
             "Cleared the baseline, starting with the next plan.",

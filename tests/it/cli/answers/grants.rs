@@ -1,4 +1,4 @@
-//! `plumb grant` and `plumb access`.
+//! `plumb access`.
 
 use serde_json::{Value, json};
 
@@ -29,24 +29,24 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
 pub(super) fn rows() -> Vec<Row> {
     vec![
         (
-            "grant list",
+            "access grant list",
             "GET /grants",
             Get("GET /grants"),
             "ID GRANTEE RIGHTS SELECTOR WORKSPACES\nL team web plan,approve environment dev 2",
         ),
         (
-            "grant create --team web --rights plan,approve --environment dev",
+            "access grant create --team web --rights plan,approve --environment dev",
             r#"POST /grants {"rights":["plan","approve"],"selector":{"environments":["dev"]},"team":"web"}"#,
             Get("POST /grants"),
             "Created grant L for team web: plan, approve on environment dev.\n2 workspaces match now: api, web",
         ),
         (
-            "grant update L --all-workspaces",
+            "access grant update L --all-workspaces",
             r#"PUT /grants/L {"selector":{"names":["*"]}}"#,
             Get("PUT /grants/L"),
             "Updated grant L for team web: …",
         ),
-        ("grant delete L", "DELETE /grants/L", Nothing, "Deleted the grant."),
+        ("access grant delete L", "DELETE /grants/L", Nothing, "Deleted the grant."),
         (
             "access explain bo W",
             "GET /workspaces/W/access?user=bo",

@@ -25,7 +25,6 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
             json!({ "id": id('L'), "is_pattern": true, "address": "*", "attribute": "*", "value": "tcp*", "reason": "eks",
                 "created_by": null, "created_at": "2020-01-31T12:00:00Z" }),
         ),
-        ("DELETE /drift/W/acceptances/L", 204, Value::Null),
         ("POST /drift/W/resume", 204, Value::Null),
         ("GET /drift-repair-rules", 200, json!({ "items": [repair_rule] })),
         ("POST /drift-repair-rules", 201, repair_rule),
@@ -78,7 +77,6 @@ fn drift() -> Vec<Row> {
             Get("POST /drift/W/acceptances"),
             "Added acceptance L. See what it matches: plumb drift show W",
         ),
-        ("drift revoke W L", "DELETE /drift/W/acceptances/L", Nothing, "Revoked the acceptance."),
         (
             "drift repair W --no-wait",
             "POST /drift/W/repair",

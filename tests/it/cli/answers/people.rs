@@ -180,20 +180,25 @@ fn users() -> Vec<Row> {
 fn powers() -> Vec<Row> {
     vec![
         (
-            "user grant P default admin",
+            "access role set P admin --unit default",
             r#"PATCH /users/P {"add_memberships":[{"business_unit_id":"U","role":"admin"}]}"#,
             Get("PATCH /users/P"),
             ADA,
         ),
-        ("user grant P --superadmin", r#"PATCH /users/P {"is_superadmin":true}"#, Get("PATCH /users/P"), ADA),
         (
-            "user revoke P default",
+            "access role set P --superadmin",
+            r#"PATCH /users/P {"is_superadmin":true}"#,
+            Get("PATCH /users/P"),
+            ADA,
+        ),
+        (
+            "access role delete P --unit default",
             r#"PATCH /users/P {"remove_memberships":["U"]}"#,
             Get("PATCH /users/P"),
             ADA,
         ),
         (
-            "user revoke P --superadmin",
+            "access role delete P --superadmin",
             r#"PATCH /users/P {"is_superadmin":false}"#,
             Get("PATCH /users/P"),
             ADA,

@@ -59,7 +59,7 @@ pub(super) fn rows() -> Vec<Row> {
 fn repositories() -> Vec<Row> {
     vec![
         (
-            "repo connect https://github.com/acme/infra --forge gitea --api-credential forge --poll-only --workspace web",
+            "repo connect https://github.com/acme/infra --git-host gitea --api-credential forge --poll-only --workspace web",
             r#"POST /repositories {"api_credential_id":"G","forge":"forgejo","poll_only":true,"url":"https://github.com/acme/infra","workspace_ids":["W"]}"#,
             Get("GET /tasks/T"),
             "repository github.com/acme/infra\nGit host github\nwebhook none; changes are found by polling\n\
@@ -159,18 +159,18 @@ fn workspaces_and_runs() -> Vec<Row> {
 fn links_and_changelog() -> Vec<Row> {
     vec![
         (
-            "forge link github.com ada",
+            "git-host link github.com ada",
             r#"POST /forge-identities {"host":"github.com","login":"ada"}"#,
             Get("POST /forge-identities"),
             "plumb link abc123",
         ),
         (
-            "forge list",
+            "git-host list",
             "GET /forge-identities",
             Get("GET /forge-identities"),
             "ID HOST LOGIN STATUS USER\nF github.com ada unconfirmed P",
         ),
-        ("forge unlink F", "DELETE /forge-identities/F", Nothing, "Unlinked the account."),
+        ("git-host unlink F", "DELETE /forge-identities/F", Nothing, "Unlinked the account."),
         (
             "changelog list",
             "GET /changelog",

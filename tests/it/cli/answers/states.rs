@@ -7,7 +7,7 @@ use super::Scripts::{Bytes, Get, Nothing};
 pub(super) fn rows() -> Vec<Row> {
     vec![
         (
-            "state list W --limit 1",
+            "state versions W --limit 1",
             "GET /workspaces/W/state-versions?limit=1",
             Get("GET /workspaces/W/state-versions"),
             "ID SERIAL RESOURCES SIZE CREATED RUN TERRAFORM\nV 4 current 12 2.0 KiB - R 1.11.4",
@@ -39,13 +39,13 @@ pub(super) fn rows() -> Vec<Row> {
             "+ a.new\n- a.old\n~ output.url",
         ),
         (
-            "state outputs W",
+            "output W",
             "GET /workspaces/W/outputs",
             Get("GET /workspaces/W/outputs"),
             "NAME TYPE VALUE\nurl string https://x\nkey string (sensitive)",
         ),
         (
-            "state search main vpc --type aws_vpc",
+            "resource list -s main -s vpc --type aws_vpc",
             "GET /resources?q=main+vpc&type=aws_vpc",
             Get("GET /resources"),
             "WORKSPACE ADDRESS ID\nweb aws_vpc.main vpc-1",
@@ -83,12 +83,11 @@ pub(super) fn rows() -> Vec<Row> {
             "The next state upload may change the lineage.",
         ),
         (
-            "lock show W",
+            "state show-lock W",
             "GET /workspaces/W/state-lock",
             Get("GET /workspaces/W/state-lock"),
             "locked -\nby ada@laptop\noperation OperationTypeApply\nrun SERVER/runs/R\nlock id l1",
         ),
-        ("state rm-lock W --yes", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),
-        ("lock release W --force", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),
+        ("state force-unlock W --yes", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),
     ]
 }

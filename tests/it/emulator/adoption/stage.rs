@@ -130,7 +130,10 @@ impl AdoptionFixture {
     }
 
     pub async fn versions(&self, workspace: &str) -> Vec<Value> {
-        self.ok(&format!("state list {workspace} --json")).await.json()["items"].as_array().unwrap().clone()
+        self.ok(&format!("state versions {workspace} --json")).await.json()["items"]
+            .as_array()
+            .unwrap()
+            .clone()
     }
 }
 

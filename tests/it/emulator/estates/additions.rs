@@ -34,7 +34,7 @@ async fn access_added_by_hand_is_drift_until_it_is_accepted_with_the_real_provid
     assert_eq!(report["drift_status"], "clean", "{report}");
     let acceptance = report["additions"]["acceptances"][0]["id"].as_str().unwrap();
     estate.expect("drift show shop", 0, &["Accepted additions:", acceptance, "migration"]).await;
-    estate.plumb(&format!("drift revoke shop {acceptance}"), 0).await;
+    estate.plumb(&format!("exception delete {acceptance} --yes"), 0).await;
     estate.expect("drift show shop", 0, &added).await;
     estate.stop().await;
 }

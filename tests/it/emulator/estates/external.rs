@@ -69,7 +69,7 @@ async fn a_kept_state_is_shared_with_a_laptop_and_a_changed_key_creates_nothing(
     assert!(!logs.contains(CANARY), "{logs}");
     let tfstate = bucket.find("app").await.unwrap();
     assert_eq!(tfstate["resources"].as_array().unwrap().len(), 2);
-    let copies = estate.terminal.json(&format!("plumb state list {app}")).await;
+    let copies = estate.terminal.json(&format!("plumb state versions {app}")).await;
     assert_eq!(copies["items"][0]["serial"], tfstate["serial"]);
 
     estate.commit(&[("app/backend.tf", &bucket.backend("renamed"))]);
@@ -134,7 +134,7 @@ async fn forty_pushes_are_applied_automatically_and_a_laptops_apply_holds_the_ne
         &format!("workspace import {} --keep-backend", estate.repository.url),
         &format!("workspace update app --environment dev {ACCOUNT}"),
         "auto-apply create dev --environment dev --max-risk in_place",
-        &format!("repo connect {} --forge none", estate.repository.url),
+        &format!("repo connect {} --git-host none", estate.repository.url),
         "repo sync",
         "run apply app",
     ] {
@@ -153,16 +153,16 @@ async fn forty_pushes_are_applied_automatically_and_a_laptops_apply_holds_the_ne
 
     apply_on_laptop(200).await;
     // Such a plan may not update the copy, as that of a pull request may not.
-    let copies = estate.json("state list app").await;
+    let copies = estate.json("state versions app").await;
     let run = "run plan app --var unused=1";
     estate.expect(run, 0, &["may undo a change that was made elsewhere to terraform_data.service"]).await;
-    assert_eq!(estate.json("state list app").await, copies);
+    assert_eq!(estate.json("state versions app").await, copies);
     push(41, "awaiting_approval").await;
 
     estate
         .expect("run show RUN", 0, &["may undo a change that was made elsewhere to terraform_data.service"])
         .await;
-    let copies = estate.json("state list app").await["items"].take();
+    let copies = estate.json("state versions app").await["items"].take();
     assert!(copies[0]["run_id"].is_null() && copies[1]["run_id"].is_string(), "{copies}");
     estate.plumb("approve RUN --yes", 0).await;
     push(42, "applied").await;

@@ -42,7 +42,7 @@ async fn a_failed_run_names_its_error_and_the_result_of_each_resource() {
         assert!(words.contains(row), "{row:?} is missing in:\n{shown}");
     }
     let listed = poll(Duration::from_secs(90), INTERVAL, async || {
-        let listed = estate.plumb("state search terraform_data", 0).await;
+        let listed = estate.plumb("resource list --search terraform_data", 0).await;
         if listed.contains("terraform_data.failed (tainted)") { Ok(listed) } else { Err(listed) }
     })
     .await;

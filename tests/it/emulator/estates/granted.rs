@@ -35,7 +35,7 @@ async fn a_viewer_plans_applies_approves_and_sets_a_variable_with_the_right_for_
         assert!(refused.contains(&format!("grant of {right}")), "{refused}");
         assert!(refused.contains("plumb access explain"), "{refused}");
 
-        let grant = format!("grant create --user ada@example.com --rights {right} --workspace app");
+        let grant = format!("access grant create --user ada@example.com --rights {right} --workspace app");
         estate.plumb(&grant, 0).await;
         let output = as_ada(&line, code).await;
         let shows_logs = output.lines().any(|line| line.starts_with("  │ "));

@@ -119,7 +119,7 @@ impl Trial {
         assert_eq!(self.run("apply web").await["status"], "awaiting_approval");
 
         self.resolves("accept_notice", &[], async || self.newest("/review").await).await;
-        self.estate.plumb("workspace lock web --reason incident", 0).await;
+        self.estate.plumb("lock web --reason incident", 0).await;
         self.resolves("unlock", &[], async || self.newest("/review").await).await;
         let shown = self.estate.json("workspace show web").await;
         let review = command_of(&shown, "review_run", "web") + " --yes";

@@ -70,7 +70,7 @@ async fn a_reader_of_an_adopted_state_gets_the_current_outputs_if_they_are_share
     assert_eq!(codes().await, [""; 0]);
     estate.expect("run logs RUN", 0, &["current outputs of workspace network", "10.2.0.0/16"]).await;
     estate.apply("caller").await;
-    let outputs = estate.terminal.json("plumb state outputs caller").await;
+    let outputs = estate.terminal.json("plumb output caller").await;
     assert_eq!(outputs["items"][0]["value"], "10.2.0.0/16 10.1.0.0/16");
     estate.stop().await;
 }

@@ -108,7 +108,7 @@ async fn connect(terminal: &Terminal, url: &str) {
     lines.extend([
         "workspace git prod-db --depends-on prod-net".to_owned(),
         "workspace share-state prod-net --with prod-db".to_owned(),
-        format!("repo connect {url} --forge gitea"),
+        format!("repo connect {url} --git-host gitea"),
         format!(
             "repo edit {url} --show-diffs true --count-reviews true --auto-merge true --atlantis-commands true \
              --required-checks-only true --trusted-bot {BOT} --non-approving-bot {BOT}"

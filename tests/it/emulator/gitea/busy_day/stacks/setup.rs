@@ -126,7 +126,7 @@ async fn migrate(terminal: &Terminal, estate: &Estate<'_>) {
     }
     for line in [
         "approval-rule create prod --environment prod --not-author",
-        &format!("repo connect {url} --forge gitea"),
+        &format!("repo connect {url} --git-host gitea"),
         &format!("repo update {url} --count-reviews true --auto-merge true --atlantis-commands true"),
         "repo rule set 'prod/*' --environment prod --keep-backend --variable-set backends",
     ] {
