@@ -34,6 +34,31 @@ pub(super) fn commands(script: &str) -> Vec<Vec<String>> {
     commands
 }
 
+/// The arguments of one entry of `extra_args`, and whether Terraform could also have got others.
+///
+/// Atlantis passes an entry as one argument, but passed it through a shell before 0.48. So an entry is split only if it was
+/// written for a shell.
+pub(super) fn arguments(entry: &str) -> (Vec<String>, bool) {
+    let split = commands(entry).concat();
+    let (flag, argument) = match entry.strip_prefix('-') {
+        Some(rest) => rest.trim_start_matches('-').split_once('=').unwrap_or((rest, "")),
+        None => ("", entry),
+    };
+    let has_next_flag = if matches!(flag, "" | "var") { " -var" } else { " -" };
+    // As one argument, Terraform would reject these.
+    let needs_shell = flag.contains(char::is_whitespace)
+        || argument.starts_with(['"', '\''])
+        || argument.contains(has_next_flag);
+    if needs_shell || split.is_empty() || split == [entry.trim()] {
+        return (split, false);
+    }
+    let value = argument.split_once('=').map_or("", |(_, value)| value);
+    let is_quoted = split.len() == 1
+        && ['"', '\''].iter().any(|quote| value.starts_with(*quote) && value.ends_with(*quote));
+    let is_escaped = value.contains("\\\"") && !value.replace("\\\"", "").contains('"');
+    (if is_quoted || is_escaped { split } else { vec![entry.to_owned()] }, true)
+}
+
 /// Replaces `$NAME` and `${NAME}`. `None` if the text depends on anything else.
 pub(super) fn expand(text: &str, environment: &BTreeMap<String, String>) -> Option<String> {
     if text.contains('`') || text.contains("{{") {

@@ -76,6 +76,33 @@ fn var_files_are_found_in_arguments_scripts_and_variables() {
 }
 
 #[test]
+fn an_entry_of_extra_args_is_one_argument_unless_it_was_written_for_a_shell() {
+    let cases: [(&[&str], &str, bool); 9] = [
+        (&["-var", "a=Platform Team"], "Platform Team", true),
+        (&["-var=a=https://example.com/?b=1&c=2"], "https://example.com/?b=1&c=2", true),
+        (&[r#"-var=a=["10.0.0.0/16"]"#], r#"["10.0.0.0/16"]"#, true),
+        (&[r#"-var=a=[\"10.0.0.0/16\"]"#], r#"["10.0.0.0/16"]"#, true),
+        (&["-var", "a='b c'"], "b c", true),
+        (&["-var='a=b c'"], "b c", false),
+        (&["-var a=b"], "b", false),
+        (&["-lock=false -var=a=b"], "b", false),
+        (&["-var", "a=$WORKSPACE"], "prod", false),
+    ];
+    for (entries, value, has_note) in cases {
+        let found = plan(&serde_json::json!([{ "plan": { "extra_args": entries } }]).to_string());
+        assert_eq!(found.values.variables["a"].0, value, "{entries:?}");
+        assert_eq!(found.notes.iter().any(|note| note.contains("extra_args")), has_note, "{entries:?}");
+    }
+}
+
+#[test]
+fn the_steps_of_other_stages_are_not_read() {
+    let found =
+        inputs("workflow: w", "workflows: {w: {state_list: {steps: [init, state_list, {later: 1}]}}}");
+    assert_eq!(found.notes, ["workflow `w` has the stage state_list, which is not translated"]);
+}
+
+#[test]
 fn argument_variables_count_with_their_value_at_the_plan() {
     let set = |name: &str, file: &str| format!("{{env: {{name: {name}, value: -var-file={file}}}}}");
     let (a, b, all) = (set("TF_CLI_ARGS_plan", "a"), set("TF_CLI_ARGS_plan", "b"), set("TF_CLI_ARGS", "c"));

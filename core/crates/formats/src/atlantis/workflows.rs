@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::{Values, shell};
@@ -28,9 +29,18 @@ const ARGUMENT_VARIABLES: [&str; 2] = ["TF_CLI_ARGS_plan", "TF_CLI_ARGS"];
 
 const WORKSPACE_VARIABLE: &str = "TF_WORKSPACE";
 
-/// The stages by name. A stage without `steps` has the built-in ones.
+const AMBIGUOUS_ARGUMENT: &str = "has extra_args with spaces, quotes or shell operators, which Atlantis passed through a shell \
+                                  before 0.48; check their values in the plan";
+
+/// A stage without `steps` has the built-in ones.
 #[derive(Deserialize)]
-pub(super) struct Workflow(BTreeMap<String, Stage>);
+pub(super) struct Workflow {
+    plan: Option<Stage>,
+    apply: Option<Stage>,
+    /// They are not translated, so a step that Atlantis adds to them cannot make the file invalid.
+    #[serde(flatten)]
+    other_stages: BTreeMap<String, IgnoredAny>,
+}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -43,7 +53,7 @@ struct Stage {
 enum Step {
     BuiltIn {
         name: String,
-        extra_args: String,
+        extra_args: Vec<String>,
     },
     Run(String),
     /// `text` is absent if a command computes it.
@@ -84,6 +94,7 @@ pub(super) struct Translation {
     /// The values of `-backend-config`. `None` stands for those that are computed, absolute or secret.
     backend_configs: BTreeSet<Option<String>>,
     has_computed_var_file: bool,
+    has_ambiguous_argument: bool,
 }
 
 impl Workflow {
@@ -107,9 +118,7 @@ impl Workflow {
             let mut is_wrapped = false;
             for step in self.steps(stage).unwrap_or_default() {
                 match step {
-                    Step::BuiltIn { name, extra_args } => {
-                        found.read_command(&shell::commands(extra_args).concat(), name == "plan");
-                    }
+                    Step::BuiltIn { name, extra_args } => found.read_extra_args(extra_args, name == "plan"),
                     Step::Run(script) => {
                         let commands = shell::commands(script);
                         let run = Vec::from_iter(commands.iter().filter_map(|words| shell::program(words)));
@@ -159,7 +168,7 @@ impl Workflow {
             names.retain(|name| !WRAPPER_VARIABLES.contains(&name.as_str()));
             found.flags.retain(|flag| !WRAPPER_FLAGS.iter().any(|known| flag.contains(known)));
         }
-        let others = self.0.keys().filter(|stage| !["plan", "apply"].contains(&stage.as_str())).cloned();
+        let others = self.other_stages.keys().cloned();
         let lists = [
             ("runs", programs, "which Plumbline does not run; see hooks"),
             ("sets", names, "which is not translated; add environment variables"),
@@ -177,11 +186,13 @@ impl Workflow {
                 .notes
                 .push("passes a var file whose path is computed or absolute; write a relative path, or add it to the workspace with --var-file".into());
         }
+        found.notes.extend(found.has_ambiguous_argument.then(|| AMBIGUOUS_ARGUMENT.to_owned()));
         found
     }
 
     fn steps(&self, stage: &str) -> Option<&[Step]> {
-        self.0.get(stage)?.steps.as_deref()
+        let stage = if stage == "plan" { &self.plan } else { &self.apply };
+        stage.as_ref()?.steps.as_deref()
     }
 
     fn has_built_in(&self, stage: &str) -> bool {
@@ -225,6 +236,15 @@ impl Translation {
         let exported =
             self.exported.iter().map(|(name, text)| Input::Environment(name.clone(), text.clone()));
         exported.chain(self.inherited.concat()).collect()
+    }
+
+    fn read_extra_args(&mut self, entries: &[String], is_plan: bool) {
+        let mut words = Vec::new();
+        for (arguments, is_ambiguous) in entries.iter().map(|entry| shell::arguments(entry)) {
+            words.extend(arguments);
+            self.has_ambiguous_argument |= is_ambiguous;
+        }
+        self.read_command(&words, is_plan);
     }
 
     /// Only a plan reads inputs: an apply uses the saved plan.
@@ -376,9 +396,7 @@ impl TryFrom<Value> for Step {
                     Value::Null if body.is_null() || body.get("extra_args").is_some() => Some(Vec::new()),
                     _ => None,
                 };
-                // Atlantis joins the arguments and passes them to a shell.
-                let extra_args =
-                    arguments.ok_or("the step takes only extra_args, a list of arguments")?.join(" ");
+                let extra_args = arguments.ok_or("the step takes only extra_args, a list of arguments")?;
                 Ok(Self::BuiltIn { name: name.clone(), extra_args })
             }
             _ => Err("unknown step; use a built-in step such as init, plan or apply, or run or env"),
