@@ -8,6 +8,7 @@ mod directory;
 mod executor_urls;
 mod objects;
 mod proxies;
+mod refusals;
 mod routes;
 mod served_store;
 mod server;

@@ -7,12 +7,16 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, Request, State};
+use axum::handler::Handler as _;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
+use axum::middleware::from_fn;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use plumbline_api::problem::Problem;
 use plumbline_core::platform::ports::STAGED_BYTES_MAX;
 use plumbline_s3::RelayKey;
+
+use crate::refusals::read_whole_upload;
 
 /// The path below which objects are served.
 pub(crate) const PATH: &str = "/objects";
@@ -20,6 +24,8 @@ pub(crate) const PATH: &str = "/objects";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bounds a whole transfer, so that a stalled client does not hold a connection to the store forever.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
+/// How long the store has to repeat a refusal.
+const REFUSAL_TIMEOUT: Duration = Duration::from_secs(3);
 const RETURNED_HEADERS: [HeaderName; 5] = [
     header::CONTENT_TYPE,
     header::CONTENT_DISPOSITION,
@@ -47,7 +53,10 @@ pub(crate) fn router(bucket_url: String, key: RelayKey) -> reqwest::Result<Route
         .timeout(TRANSFER_TIMEOUT)
         .build()?;
     Ok(Router::new()
-        .route(&format!("{PATH}/{{tag}}/{{*key}}"), get(forward).put(forward))
+        .route(
+            &format!("{PATH}/{{tag}}/{{*key}}"),
+            get(forward).put(forward.layer(from_fn(read_whole_upload))),
+        )
         .with_state(Relay { http, bucket_url, key }))
 }
 
@@ -81,14 +90,12 @@ async fn forward(
             || name != header::HOST && signed.split(';').any(|signed| name == signed)
     };
     let url = format!("{}/{key}?{query}", relay.bucket_url);
-    let mut request = relay.http.request(method, url).headers(only(&parts.headers, is_forwarded));
-    if parts.method == Method::PUT {
-        request = request.body(reqwest::Body::wrap_stream(body.into_data_stream()));
-    }
-    let response = request.send().await.map_err(|error| {
+    let request = || relay.http.request(method.clone(), &url).headers(only(&parts.headers, is_forwarded));
+    let sent = if method == Method::PUT { upload(request, body).await } else { request().send().await };
+    let response = sent.map_err(|error| {
         let cause = plumbline_http::root_cause(&error);
         tracing::warn!(cause, "failed to relay a request to the object store");
-        Problem::unavailable("The object store cannot be reached. Retry later.")
+        Problem::unavailable(format!("The object store cannot be reached: {cause}."))
     })?;
     let mut headers = only(response.headers(), |name| RETURNED_HEADERS.contains(name));
     // Objects contain users' text, and share their origin with the API.
@@ -96,6 +103,22 @@ async fn forward(
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static("sandbox"));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok((response.status(), headers, Body::from_stream(response.bytes_stream())).into_response())
+}
+
+/// A store or proxy that refuses an upload without reading it resets the connection, which can lose its response. It
+/// repeats that response for the headers alone.
+async fn upload(
+    request: impl Fn() -> reqwest::RequestBuilder,
+    body: Body,
+) -> reqwest::Result<reqwest::Response> {
+    match request().body(reqwest::Body::wrap_stream(body.into_data_stream())).send().await {
+        Err(error) if !error.is_connect() && !error.is_timeout() => {
+            let withheld = reqwest::Body::wrap_stream(futures::stream::pending::<std::io::Result<Vec<u8>>>());
+            let repeated = request().body(withheld).timeout(REFUSAL_TIMEOUT).send().await;
+            repeated.ok().filter(|response| !response.status().is_success()).ok_or(error)
+        }
+        sent => sent,
+    }
 }
 
 fn only(headers: &HeaderMap, is_kept: impl Fn(&HeaderName) -> bool) -> HeaderMap {

@@ -6,13 +6,17 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, State};
+use axum::handler::Handler as _;
 use axum::http::{StatusCode, header};
+use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use futures::StreamExt as _;
 use plumbline_core::formats::digest::Sha256Hasher;
 use plumbline_core::platform::adapters::{DirectoryStore, Grant, GrantError};
 use plumbline_core::platform::ports::{BlobError, BlobStore};
+
+use crate::refusals::read_whole_upload;
 
 /// The path below which objects are served.
 pub(crate) const PATH: &str = "/blobs";
@@ -31,7 +35,7 @@ pub(crate) fn signer(base_url: &str, key: [u8; 32]) -> DirectoryStore {
 pub(crate) fn router<'a>(objects: Arc<dyn BlobStore>, keys: impl Iterator<Item = &'a [u8; 32]>) -> Router {
     let signers = keys.map(|key| signer("", *key)).collect();
     Router::new()
-        .route(&format!("{PATH}/{{*key}}"), get(download).put(upload))
+        .route(&format!("{PATH}/{{*key}}"), get(download).put(upload.layer(from_fn(read_whole_upload))))
         .with_state(Arc::new(Served { objects, signers }))
 }
 

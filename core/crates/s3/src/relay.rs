@@ -23,9 +23,7 @@ impl RelayKey {
     /// Whether `tag` was issued for this request. Terraform reorders the query of a module's URL.
     pub fn has_issued(&self, tag: &str, method: &str, key: &str, query: &str) -> bool {
         let Ok(tag) = hex::decode(tag) else { return false };
-        let is_signed = |query: &str| self.mac(method, key, query).verify_slice(&tag).is_ok();
-        // Replicas of earlier releases issue unsorted queries.
-        is_signed(&sorted(query)) || is_signed(query)
+        self.mac(method, key, &sorted(query)).verify_slice(&tag).is_ok()
     }
 
     pub(crate) fn url(&self, base: &str, method: &str, key: &str, query: &str) -> String {
