@@ -342,7 +342,7 @@ fn configure(
         wish.check_tofu_files(directory, root, log)?;
     }
     wish.follow_version_file(directory, root, log)?;
-    wish.constraints.extend(module.required_versions);
+    wish.follow_module(&module);
     Ok((configuration, wish))
 }
 

@@ -22,7 +22,7 @@ use semver::Version;
 pub(crate) use sources::Sources;
 pub(crate) use switches::ProviderAddresses;
 pub(crate) use terragrunt::provide_terragrunt;
-pub(crate) use wish::{Wish, helm_wish, wish};
+pub(crate) use wish::{Wish, helm_wish, obeys_required_version, wish};
 
 use self::sources::mirror_setting;
 use crate::child::{Output, Program};
@@ -90,10 +90,10 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
         return obtain(session, log, &wish.name, version).await;
     }
     let installed: Vec<String> = found.iter().map(|tool| tool.version.to_string()).collect();
-    let constraint = wish.constraint();
+    let written = wish.written();
     let is_allowed = |version: &Version| {
-        let is_recent = !wish.constraints.is_empty() || *version >= OLDEST_BY_DEFAULT;
-        is_recent && version.pre.is_empty() && constraint.allows(version)
+        let is_recent = !written.is_empty() || *version >= OLDEST_BY_DEFAULT;
+        is_recent && version.pre.is_empty() && wish.allows(version)
     };
     // What the installation has named comes before what the machine happens to have, however new that is.
     let named = programs_at(named_places(session, &wish.name));
@@ -109,10 +109,11 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
         if let Some(version) = listed.into_iter().filter(is_allowed).max() {
             return obtain(session, log, &wish.name, &version).await;
         }
+        let constraint = wish::combine(&written);
         if let Some(version) = constraint.newest_named() {
             if constraint.allows(&Version::new(version.major, version.minor, version.patch.saturating_add(1)))
             {
-                let (host, name, wanted) = (source.host(), &wish.name, wish.constraints.join(", "));
+                let (host, name, wanted) = (source.host(), &wish.name, written.join(", "));
                 let summary = format!(
                     "{host} has no version index with a match for {wanted}, so the run uses {name} {version}, which may \
                      not be the newest match; set an exact tool version, or add an index to the mirror"
@@ -122,7 +123,7 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
             return obtain(session, log, &wish.name, &version).await;
         }
     }
-    let required = match wish.constraints.as_slice() {
+    let required = match written.as_slice() {
         [] => format!("the run requires {} {OLDEST_BY_DEFAULT} or newer", wish.name),
         all => format!("the configuration requires {} {}", wish.name, all.join(", ")),
     };

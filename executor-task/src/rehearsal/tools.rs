@@ -30,8 +30,7 @@ impl ToolSwitch {
         version: &Version,
         log: &Log,
     ) -> Result<Self, StepError> {
-        let wish =
-            Wish { name: upgrade.name.clone(), version: Some(version.clone()), constraints: Vec::new() };
+        let wish = Wish { name: upgrade.name.clone(), version: Some(version.clone()), ..Wish::default() };
         tools::provide(stack.session, log, &wish).await.map(Self)
     }
 
@@ -119,6 +118,9 @@ async fn initialize(
 }
 
 fn lift(stack: &Stack<'_>, tool: &str, version: &Version, findings: &mut Findings) -> Result<(), StepError> {
+    if !tools::obeys_required_version(tool, version) {
+        return Ok(());
+    }
     for directory in &stack.initialized.modules {
         let mut required = modules::read(tool, directory, &stack.session.layout.repo)?.required_versions;
         required.retain(|text| excludes(text, version));

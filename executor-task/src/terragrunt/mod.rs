@@ -68,7 +68,7 @@ pub(crate) async fn prepare<'a>(
             let module = modules::read(preparation.tool_name(), directory, root)?;
             terraform::tidy(session, directory, log)?;
             terraform::hand_over(session, directory)?;
-            preparation.require_versions(module.required_versions).await?;
+            preparation.constrain(|wish| wish.follow_module(&module)).await?;
             record::assume(session, record.plan_role.as_ref()).await?;
             let has_hooks = record.has_hooks(Point::PrePlan);
             let mut terraform = preparation.into_terraform().with_record(Some(record));

@@ -75,11 +75,11 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
         self.terraform
     }
 
-    /// Chooses the tool again if these constraints are new.
-    pub(super) async fn require_versions(&mut self, mut constraints: Vec<String>) -> Result<(), StepError> {
-        constraints.retain(|one| !one.is_empty() && !self.wish.constraints.contains(one));
-        if !constraints.is_empty() {
-            self.wish.constraints.extend(constraints);
+    /// Chooses the tool again if `add` adds a constraint.
+    pub(super) async fn constrain(&mut self, add: impl FnOnce(&mut Wish)) -> Result<(), StepError> {
+        let before = self.wish.clone();
+        add(self.wish);
+        if *self.wish != before {
             let unit = self.terraform.directory().to_owned();
             self.terraform = Box::pin(Terraform::choose(self.session, self.log, unit, self.wish)).await?;
         }
@@ -207,7 +207,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
         if hooks::need_order(&hooks) {
             hooks::order(&mut hooks, &self.render(plan, &["--format=hcl"]).await?);
         }
-        self.require_versions(vec![rendered.terraform_version_constraint.clone()]).await?;
+        self.constrain(|wish| wish.constrain(&rendered.terraform_version_constraint)).await?;
         let args = Vec::from_iter(["run", "--"].into_iter().chain(plan.split(' ')));
         let responder = Responder::Unit(&self.terraform, &mut self.upstreams);
         let ran = Box::pin(self.terragrunt.run(plan, &args, Output::Log, responder)).await?;

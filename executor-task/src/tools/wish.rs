@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use plumbline_formats::configurations::{VersionConstraint, is_configuration_file, tf_name, tool_versions};
+use plumbline_formats::configurations::{
+    Module, VersionConstraint, is_configuration_file, tf_name, tool_versions,
+};
 use plumbline_formats::notices::{IGNORED_SETTING, Notice, UNUSED_SETTING};
 use plumbline_formats::protocol;
 use semver::Version;
@@ -16,8 +18,13 @@ use crate::logs::Log;
 
 const VERSION_FILE_BYTES_MAX: u64 = 1 << 20;
 
+/// Whether the tool obeys `required_version` in `.tf` files. OpenTofu leaves it to Terraform since 1.12.
+pub(crate) fn obeys_required_version(tool: &str, version: &Version) -> bool {
+    tool != "tofu" || (version.major, version.minor) < (1, 12)
+}
+
 /// What is wanted.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Wish {
     /// `terraform`, `tofu` or `helm`.
     pub(crate) name: String,
@@ -25,9 +32,26 @@ pub(crate) struct Wish {
     pub(crate) version: Option<Version>,
     /// Version constraints, as written, that the newest must satisfy.
     pub(crate) constraints: Vec<String>,
+    /// The module's `required_version`s, for the versions that [obey them](obeys_required_version).
+    pub(crate) required_versions: Vec<String>,
 }
 
 impl Wish {
+    /// Adds the constraints of the root module.
+    pub(crate) fn follow_module(&mut self, module: &Module) {
+        self.required_versions.clone_from(&module.required_versions);
+        if self.name == "tofu" {
+            module.tofu_versions.iter().for_each(|text| self.constrain(text));
+        }
+    }
+
+    /// Adds a constraint, unless it is empty or known.
+    pub(crate) fn constrain(&mut self, text: &str) {
+        if !text.is_empty() && !self.constraints.iter().any(|known| known == text) {
+            self.constraints.push(text.to_owned());
+        }
+    }
+
     /// Takes the version from the tool's version file, nearest to the working directory, unless one is selected already.
     pub(crate) fn follow_version_file(
         &mut self,
@@ -94,11 +118,27 @@ impl Wish {
         Ok(())
     }
 
-    /// All constraints as one. Those that do not parse are left to the tool, which reports them.
-    pub(super) fn constraint(&self) -> VersionConstraint {
-        let valid = self.constraints.iter().filter(|text| VersionConstraint::parse(text).is_some());
-        VersionConstraint::parse(&Vec::from_iter(valid.map(String::as_str)).join(",")).unwrap_or_default()
+    /// Every constraint once, as written.
+    pub(super) fn written(&self) -> Vec<&str> {
+        let required = self.required_versions.iter().filter(|text| !self.constraints.contains(text));
+        self.constraints.iter().chain(required).map(String::as_str).collect()
     }
+
+    /// Whether a version satisfies the constraints that it obeys.
+    pub(super) fn allows(&self, version: &Version) -> bool {
+        let obeyed = if obeys_required_version(&self.name, version) {
+            self.written()
+        } else {
+            self.constraints.iter().map(String::as_str).collect()
+        };
+        combine(&obeyed).allows(version)
+    }
+}
+
+/// The constraints as one. Those that do not parse are left to the tool, which reports them.
+pub(super) fn combine(constraints: &[&str]) -> VersionConstraint {
+    let valid = constraints.iter().copied().filter(|text| VersionConstraint::parse(text).is_some());
+    VersionConstraint::parse(&Vec::from_iter(valid).join(",")).unwrap_or_default()
 }
 
 /// The path of the nearest file that pins the tool, and its version as written.
@@ -142,7 +182,7 @@ pub(crate) fn wish(asked: &protocol::Tool, repository: Option<&Configuration>) -
         None => None,
     };
     let constraints = Vec::from_iter(version.take_if(|text| VersionConstraint::is_explicit(text)));
-    Ok(Wish { name, version: exact(version)?, constraints })
+    Ok(Wish { name, version: exact(version)?, constraints, ..Wish::default() })
 }
 
 /// The same for a Helm workspace.
@@ -154,7 +194,7 @@ pub(crate) fn helm_wish(
     Ok(Wish {
         name: "helm".into(),
         version: exact(repository.or_else(|| asked.version.clone()))?,
-        constraints: Vec::new(),
+        ..Wish::default()
     })
 }
 
@@ -186,6 +226,24 @@ mod tests {
         assert!(wish(&asked(Some("1.x"), false), None).is_err());
         let tofu = Configuration { tool: Some("tofu".into()), ..Configuration::default() };
         assert_eq!(version(asked(Some("1.11.4"), false), Some(&tofu)), None);
+    }
+
+    #[test]
+    fn opentofu_is_selected_by_the_constraints_that_it_obeys() {
+        let required = "terraform { required_version = \"~> 1.9.0\" }";
+        let language = "language {\n  compatible_with { opentofu = \"~> 1.12.0\" }\n}\n";
+        for (tool, file, text, expected) in [
+            ("terraform", "main.tf", required, &["1.9.1"][..]),
+            ("tofu", "main.tf", required, &["1.9.1", "1.12.0", "1.13.2"]),
+            ("tofu", "main.tofu", required, &["1.9.1"]),
+            ("tofu", "main.tf", language, &["1.12.0"]),
+        ] {
+            let mut wish = Wish { name: tool.into(), ..Wish::default() };
+            wish.follow_module(&Module::parse([(file, text.as_bytes())]));
+            let mut versions = vec!["1.9.1", "1.11.5", "1.12.0", "1.13.2"];
+            versions.retain(|version| wish.allows(&version.parse().unwrap()));
+            assert_eq!(versions, expected, "{tool}, {file}: {text}");
+        }
     }
 
     #[test]

@@ -64,6 +64,13 @@ fn split(name: &str) -> Option<(&str, bool, bool)> {
     matches!(extension, "tf" | "tofu").then_some((stem, extension == "tofu", native != name))
 }
 
+fn tofu_versions(file: &Value, is_tofu_file: bool) -> impl Iterator<Item = String> {
+    let required =
+        each(&file["terraform"]).filter(move |_| is_tofu_file).map(|block| &block["required_version"]);
+    let compatible = each(&file["language"]).flat_map(|block| each(&block["compatible_with"]));
+    required.chain(compatible.map(|block| &block["opentofu"])).filter_map(Value::as_str).map(str::to_owned)
+}
+
 /// The declarations of one directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Module {
@@ -73,6 +80,8 @@ pub struct Module {
     pub is_backend_empty: bool,
     /// Every `required_version`; a version must satisfy all of them.
     pub required_versions: Vec<String>,
+    /// What OpenTofu 1.12 and later obey instead: `required_version` in `.tofu` files, and the `language` block.
+    pub tofu_versions: Vec<String>,
     /// The `module` blocks whose source is a literal.
     pub calls: Vec<ModuleCall>,
     /// Names of the declared input variables.
@@ -190,7 +199,10 @@ impl Module {
             let text = decode_lossy(bytes);
             module.uses_workspace_name |= super::workspace_name::is_mentioned(&text);
             match syntax::parse(&text, is_json) {
-                Ok(file) => module.add(&file, is_override),
+                Ok(file) => {
+                    module.add(&file, is_override);
+                    module.tofu_versions.extend(tofu_versions(&file, tf_name(name).is_some()));
+                }
                 Err(reason) => {
                     module.unreadable.push(Unreadable { file: name.to_owned(), reason });
                     let backend =

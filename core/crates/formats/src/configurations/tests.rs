@@ -19,7 +19,8 @@ fn the_native_and_json_syntax_declare_the_same() {
         "data": {"terraform_remote_state": {"r": {"backend": "gcs",
             "config": {"bucket": "c", "prefix": "${terraform.workspace}"}}}}}"#;
     let module = parse(&[("main.tf", native), ("notes.md", "{"), (".hidden.tf", "{")]);
-    assert_eq!(module, parse(&[("main.tofu.json", json)]));
+    assert_eq!(module, parse(&[("main.tf.json", json)]));
+    assert_eq!(parse(&[("main.tofu", native)]), parse(&[("main.tofu.json", json)]));
     assert_eq!(module.unreadable, []);
     assert_eq!(module.required_versions, ["~> 1.9"]);
     assert!(module.calls[0].is_local() && module.uses_workspace_name);
