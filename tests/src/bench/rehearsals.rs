@@ -17,11 +17,15 @@ const WORKSPACES: usize = 50;
 const ROUNDS: usize = 3;
 const TIMEOUT: Duration = Duration::from_secs(1200);
 const NEW_VERSION: &str = "99.0.0";
+/// The rehearsal runs that the queue started while the run `$1` was waiting in it, from the time `$2`. A run's `started_at`
+/// does not give that order: it is the first call of its executor, and executors that start together call in any order.
 const OVERTAKING: &str = "
-    SELECT (SELECT count(*) FROM runs other WHERE other.trigger_source = 'rehearsal' AND other.created_at > r.created_at
-                                              AND other.started_at < r.started_at),
+    SELECT (SELECT count(*) FROM finished_tasks t JOIN runs other ON other.id = t.subject_id
+            WHERE other.trigger_source = 'rehearsal' AND t.class = 'executor'
+              AND t.claimed_at >= $2::text::timestamptz AND t.claimed_at < own.claimed_at),
            extract(epoch FROM r.started_at - r.created_at)::float8
-    FROM runs r WHERE r.id = $1";
+    FROM runs r JOIN finished_tasks own ON own.subject_id = r.id AND own.kind = 'run_plan' WHERE r.id = $1";
+const OPEN_RUNS: &str = "SELECT FROM runs WHERE completed_at IS NULL";
 
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     Box::pin(against_plans(report)).await?;
@@ -65,7 +69,7 @@ async fn against_plans(report: &mut Report) -> anyhow::Result<()> {
         for plan in &plans {
             post(&server, "runs", plan).await?;
         }
-        until(&server, "SELECT FROM runs WHERE completed_at IS NULL").await?;
+        until(&server, OPEN_RUNS).await?;
         planned.push(began.elapsed().as_secs_f64());
 
         let began = Instant::now();
@@ -74,13 +78,16 @@ async fn against_plans(report: &mut Report) -> anyhow::Result<()> {
             format!("SELECT FROM rehearsal_workspaces WHERE rehearsal_id = '{id}' AND findings IS NULL");
         until(&server, &format!("{open} OFFSET {}", WORKSPACES / 2)).await?;
         let own = post(&server, "runs", &plans[0]).await?;
+        let queued_at: String =
+            server.db.conn().await?.query_one("SELECT plumbline_now()::text", &[]).await?.get(0);
         until(&server, &open).await?;
         rehearsed.push(began.elapsed().as_secs_f64());
         let result: Value = serde_json::from_slice(
             &server.api(Method::GET, &format!("/api/v1/rehearsals/{id}"), None).await?,
         )?;
         ensure!(result["counts"]["no_new_changes"] == WORKSPACES, "{result}");
-        let row = server.db.conn().await?.query_one(OVERTAKING, &[&own]).await?;
+        until(&server, OPEN_RUNS).await?;
+        let row = server.db.conn().await?.query_one(OVERTAKING, &[&own, &queued_at]).await?;
         overtaking = overtaking.max(row.get::<_, i64>(0));
         waits.push(row.get::<_, f64>(1));
     }

@@ -50,7 +50,8 @@ unit AS MATERIALIZED (
         lease_expires_at = plumbline_now() + make_interval(secs => $5),
         attempt_ends_at = plumbline_now() + make_interval(secs => $6),
         claimed_by = $4,
-        claimed_at = plumbline_now(),
+        -- One time for the whole batch, whose rows are updated in no particular order.
+        claimed_at = (SELECT plumbline_now()),
         cancel_requested_at = NULL
     -- Not a join: the planner cannot know how few were picked, and where one unit has most of the tasks it would read
     -- the whole table to find them.
