@@ -11,8 +11,8 @@ RELEASE=${BIN%/*}/release
 FUNCTIONS=(plumbline-{api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
 # The same for every group: other packages would resolve other features, and their dependencies would be built again.
 PACKAGES=(plumbline-{tests,emulator,executor,cli,server} "${FUNCTIONS[@]}")
-# Release 0.5.0, the baseline of the groups that compare. tests/src/bench/release.rs converts its goals to this release.
-LAST_RELEASE=610f7eb3
+# Release 0.6.0, the baseline of the groups that compare. tests/src/bench/README.md says how to move it.
+LAST_RELEASE=f9943de5
 LAST_RELEASE_TREE=${BIN%/*}/last-release/$LAST_RELEASE
 
 # `compile BINARY...` builds the workspace in the current directory, and prints the path of the Rust benchmarks.

@@ -27,15 +27,15 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         let directory = tempfile::tempdir()?;
         let cluster = Cluster::start(&Options::new(directory.path())).await?;
         fill(&cluster, directory.path(), count).await?;
-        let (now, lists) = measure(&current, &cluster, count, true).await?;
+        let (now, lists) = measure(&current, &cluster, count).await?;
         requests.push(lists);
         if count == COUNTS[1] {
-            let (before, _) = measure(&release::emulator()?, &cluster, count, false).await?;
+            let (before, _) = measure(&release::emulator()?, &cluster, count).await?;
             let beside = format!("{now:.0} ms; {before:.0} ms in the last release");
             report.at_most(
                 "CPU of a scan of 1,000 instances",
                 "× the last release",
-                1.5,
+                1.32,
                 now / before,
                 beside,
             );
@@ -54,24 +54,17 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
 }
 
 /// Returns the milliseconds and the first-page requests of one scan.
-async fn measure(
-    program: &Path,
-    cluster: &Cluster,
-    count: i32,
-    compares: bool,
-) -> anyhow::Result<(f64, f64)> {
+async fn measure(program: &Path, cluster: &Cluster, count: i32) -> anyhow::Result<(f64, f64)> {
     let server = Server::start_program(program, &["--sweep-seconds", "1"], &[]).await?;
     offer_on(&server, cluster.kubeconfig(), "https://charts.example.com").await?;
     insert(&server, "default", "ready", count).await?;
     server.execute(NUMBER).await?;
-    if compares {
-        let sql = "UPDATE instances SET installation = $2 WHERE release_name = 'web-' || $1::int";
-        for number in 1..=count {
-            let mut left = plumbline_core::formats::releases::running::Running::default();
-            left.revision = 1;
-            left.add("Deployment", &objects(number)[1]);
-            server.db.conn().await?.execute(sql, &[&number, &json!(left)]).await?;
-        }
+    let sql = "UPDATE instances SET installation = $2 WHERE release_name = 'web-' || $1::int";
+    for number in 1..=count {
+        let mut left = plumbline_core::formats::releases::running::Running::default();
+        left.revision = 1;
+        left.add("Deployment", &objects(number)[1]);
+        server.db.conn().await?.execute(sql, &[&number, &json!(left)]).await?;
     }
     let scan = async |_| {
         server.execute("DELETE FROM release_scans").await?;

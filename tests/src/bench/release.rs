@@ -7,18 +7,20 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::json;
 
 use crate::git::pushes::Installation;
-use crate::harness::{Report, figure, median};
+use crate::harness::{Report, median};
 use crate::server::Server;
 use crate::{lists, runs};
 
 const VARIABLE: &str = "PLUMBLINE_BENCH_RELEASE_EMULATOR";
-/// Each case, its goal as a multiple of 0.4.0, and the last release's cost as a multiple of 0.4.0.
-const CASES: [(&str, f64, f64); 5] = [
-    ("first page of 1,000 workspaces without runs", 0.25, 3.70 / 5.45),
-    ("first page of 1,000 workspaces with 10,000 runs", 0.25, 4.85 / 342.90),
-    ("workspace edit", 0.4, 2.65 / 9.80),
-    ("POST run", 0.6, 2.65 / 3.15),
-    ("push that affects 500 of 1,000 workspaces", 0.6, 433.49 / 484.82),
+/// Each case, and its goal as a multiple of the last release.
+const CASES: [(&str, f64); 7] = [
+    ("first page of 1,000 workspaces without runs", 0.49),
+    ("first page of 1,000 workspaces with 10,000 runs", 20.2),
+    ("workspace edit", 1.4),
+    ("POST run", 0.92),
+    ("push that affects 500 of 1,000 workspaces", 0.64),
+    ("all of 1,000 workspaces, just after their creation", 0.9),
+    ("all of 1,000 workspaces, after 3 plans and a drift check each", 0.53),
 ];
 const UNIT: &str = "× the last release";
 const REQUESTS: usize = 200;
@@ -33,19 +35,9 @@ pub(crate) fn emulator() -> anyhow::Result<PathBuf> {
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     let before = measure(&emulator()?).await?;
     let now = measure(&plumbline_tests::bin("plumbline-emulator")).await?;
-    for (at, (case, original, released)) in CASES.into_iter().enumerate() {
-        let (ratio, allowed) = (now[at] / before[at], original / released);
-        let goal = format!("≤ {} ({original} × 0.4.0)", figure(allowed, UNIT));
-        let beside = format!("{:.2} ms; {:.2} ms in the last release", now[at], before[at]);
-        report.holds(case, &goal, figure(ratio, UNIT), beside, ratio <= allowed);
-    }
-    let before = list_all(&emulator()?).await?;
-    let now = list_all(&plumbline_tests::bin("plumbline-emulator")).await?;
-    for (at, when) in
-        ["just after their creation", "after 3 plans and a drift check each"].into_iter().enumerate()
-    {
-        let beside = format!("{:.1} ms; {:.1} ms in the last release", now[at], before[at]);
-        report.at_most(&format!("all of 1,000 workspaces, {when}"), UNIT, 0.5, now[at] / before[at], beside);
+    for (((case, goal), now), before) in CASES.into_iter().zip(now).zip(before) {
+        let beside = format!("{now:.2} ms; {before:.2} ms in the last release");
+        report.at_most(case, UNIT, goal, now / before, beside);
     }
     Ok(())
 }
@@ -98,5 +90,7 @@ async fn measure(program: &Path) -> anyhow::Result<Vec<f64>> {
     }
     // The first push opens database connections.
     costs.push(median(pushes.into_iter().skip(1)));
+    drop(installation);
+    costs.extend(Box::pin(list_all(program)).await?);
     Ok(costs)
 }
