@@ -63,7 +63,7 @@ pub async fn unblock(
     let unpushed = store::lock_newer_state(&tx, id).await?.filter(|key| Some(key) != recovered.as_ref());
     resolve_recovered(&tx, ctx, id, unpushed.is_some()).await?;
     // First, so that its refusals take precedence. The refusal below rolls both back.
-    workspaces::service::unblock_discarding(&tx, ctx, id, note, unpushed.as_deref()).await?;
+    workspaces::service::unblock(&tx, ctx, id, note, unpushed.as_deref()).await?;
     if let Some(key) = unpushed.filter(|_| !discard_newer_state) {
         return Err(match finding {
             Some(HeadCheck::Missing(_)) => UnblockError::MissingState(key),

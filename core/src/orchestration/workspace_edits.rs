@@ -6,9 +6,8 @@ use crate::formats::notices::Notice;
 use crate::platform::access::Ctx;
 use crate::platform::db::Tx;
 use crate::state_backend::tfstates;
-use crate::targets::workspaces::WorkspaceError;
-use crate::targets::workspaces::options::Options;
 use crate::targets::workspaces::writes::{self, Edit, Written};
+use crate::targets::workspaces::{WorkspaceChange, WorkspaceError};
 
 /// Stores and audits the whole edit, or nothing.
 #[plumbline_macros::boxed]
@@ -34,14 +33,14 @@ pub async fn dry_run(
     Ok(edit_in(&tx, deps, ctx, id, edit).await?.warnings)
 }
 
-/// An [`edit`] of only these settings, whatever the workspace's version.
+/// An [`edit`] of only options or the backend, whatever the workspace's version.
 pub async fn set(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    options: Options,
+    change: WorkspaceChange,
 ) -> Result<Written, WorkspaceError> {
-    edit(deps, ctx, id, Edit { options, ..Edit::default() }).await
+    edit(deps, ctx, id, Edit { change, is_options_only: true, ..Edit::default() }).await
 }
 
 async fn edit_in(

@@ -3,8 +3,6 @@
 //! An id in a path that is not a UUID names nothing, so it is 404, like an id of nothing. NUL is refused everywhere:
 //! no name, message or reference can hold it.
 
-pub(crate) mod split;
-
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};

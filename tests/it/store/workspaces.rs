@@ -31,9 +31,9 @@ fn new(dir: &str) -> NewWorkspace {
 async fn workspace(plane: &TestPlane, ctx: &Ctx, dir: &str) -> WorkspaceId {
     let made = plane
         .db()
-        .transaction(async |tx: &Tx<'_>| workspaces::service::create(tx, &plane.deps, ctx, new(dir)).await)
+        .transaction(async |tx: &Tx<'_>| workspaces::writes::create(tx, &plane.deps, ctx, new(dir)).await)
         .await;
-    made.expect("the test is set up right").id
+    made.expect("the test is set up right").workspace.id
 }
 
 /// Gives the workspace a state with this body.
@@ -142,7 +142,10 @@ async fn a_quarantined_state_keeps_the_workspace_blocked() {
         VALUES ($1, $2, $3, 'lock lost', '', '', 1, 'k')";
     conn.execute(QUARANTINE, &[&uuid::Uuid::now_v7(), &unit, &id]).await.unwrap();
     let unblock = async || {
-        plane.db().transaction(async |tx| workspaces::service::unblock(tx, &ctx, id, "seen").await).await
+        plane
+            .db()
+            .transaction(async |tx| workspaces::service::unblock(tx, &ctx, id, "seen", None).await)
+            .await
     };
     plane
         .db()
@@ -191,7 +194,7 @@ async fn the_first_page_of_a_unit_is_read_through_an_index() {
     drop(conn);
     let page = plumbline_core::platform::page::PageRequest::new(Some(20), None, &plane.deps.limits);
     let list = async || {
-        workspaces::service::list(&plane.deps, &admin_of(blue), &workspaces::WorkspaceFilter::default(), page)
+        workspaces::search::list(&plane.deps, &admin_of(blue), workspaces::WorkspaceSearch::default(), page)
             .await
             .unwrap()
     };

@@ -1,11 +1,7 @@
 //! The Terraform module or Helm chart that a catalog service installs.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-
-use crate::workspaces::{NewWorkspace, StateBackend, StateWrites, Tool, WorkspaceKind};
 
 /// The variables that every module is given, and need not declare.
 pub const NAME_VARIABLE: &str = "plumbline_name";
@@ -47,34 +43,6 @@ pub struct Module {
     /// Outputs that contain connection details. Users who order the service cannot see other outputs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outputs: Vec<String>,
-}
-
-impl Module {
-    /// The workspace of one instance; nothing is checked yet.
-    pub fn workspace(&self, name: &str) -> NewWorkspace {
-        NewWorkspace {
-            name: name.to_owned(),
-            environment: self.environment.clone(),
-            repo_url: self.repo.clone(),
-            kind: WorkspaceKind::Terraform,
-            aws_account_id: self.aws_account_id.clone(),
-            region: self.region.clone(),
-            repo_ref: format!("refs/tags/{}", self.version),
-            tf_working_dir: self.path.clone(),
-            var_files: Vec::new(),
-            terraform_workspace: None,
-            tool: Tool::Terraform,
-            tool_version: None,
-            tags: BTreeMap::new(),
-            state_writes: StateWrites::RunsOnly,
-            state_backend: StateBackend::default(),
-            webhook_enabled: false,
-            state_aws_account_id: None,
-            azure_subscription_id: self.azure_subscription_id.clone(),
-            gcp_project_id: self.gcp_project_id.clone(),
-            cluster_id: None,
-        }
-    }
 }
 
 fn root() -> String {

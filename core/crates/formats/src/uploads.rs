@@ -18,8 +18,10 @@ pub const HEADER_BYTES_MAX: u64 = 1 << 20;
 
 words! {
     /// What a workspace does with uploaded code, which can read its secrets without leaving a commit.
+    #[derive(Default)]
     UploadMode {
         /// Uploads are refused.
+        #[default]
         Off => "off",
         /// Uploaded code can be planned.
         Plan => "plan",

@@ -8,10 +8,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::formats::ids::VariableSetId;
-use crate::targets::state_stores::StateBackend;
-use crate::targets::workspaces::{
-    InvalidField, LocalRepos, NewWorkspace, Settings, StateWrites, Tool, WorkspaceKind,
-};
+use crate::targets::workspaces::{InvalidField, LocalRepos, NewWorkspace, Settings, Tool};
 
 /// The rules of a repository.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -100,23 +97,16 @@ impl RuleWorkspace {
             name: name.to_owned(),
             environment: self.environment.clone(),
             repo_url: url.to_owned(),
-            kind: WorkspaceKind::Terraform,
             aws_account_id: or_global(&self.aws_account_id),
             region: or_global(&self.region),
             repo_ref: self.branch.clone().unwrap_or_default(),
             tf_working_dir: directory.to_owned(),
-            var_files: Vec::new(),
-            terraform_workspace: None,
             tool: self.tool.unwrap_or(Tool::Terraform),
-            tool_version: None,
             tags: self.tags.clone(),
-            state_writes: StateWrites::RunsOnly,
-            state_backend: StateBackend::default(),
             webhook_enabled: true,
-            state_aws_account_id: None,
             azure_subscription_id: self.azure_subscription_id.clone(),
             gcp_project_id: self.gcp_project_id.clone(),
-            cluster_id: None,
+            ..NewWorkspace::default()
         };
         // Whether this installation may read a local path is decided when it is read.
         Settings::validate(new, LocalRepos::Allowed)

@@ -93,7 +93,7 @@ pub async fn for_attempt(
     let (policies, opened) = match modes.policy {
         GateMode::Off => (PolicySet::default(), Vec::new()),
         GateMode::Warn | GateMode::Enforce => {
-            let accounts = aws_profiles::all_accounts(tx, workspace).await?;
+            let accounts = aws_profiles::all_accounts(workspace);
             policies(tx, deps, &values, unit, |tags| policy_facts(workspace, &accounts, facts, tags)).await?
         }
     };

@@ -113,11 +113,11 @@ pub async fn issue_requested(
     let account = match (request.wanted, &request.aws_profile, &request.variable) {
         (Some(wanted), None, None) => trusting(&conn, &workspace, wanted).await?,
         (Some(TokenFor::Aws), Some(name), None) => {
-            let number = workspaces::aws_profiles::find(&conn, workspace.id).await?.remove(name);
-            trusting_account(&conn, unit, AssetProvider::Aws, number.as_deref()).await?
+            let number = workspace.options.aws_profiles.get(name);
+            trusting_account(&conn, unit, AssetProvider::Aws, number.map(String::as_str)).await?
         }
         (None, None, Some(name)) => {
-            let audience = workspaces::audiences::find(&conn, workspace.id).await?.remove(name);
+            let audience = workspace.options.identity_tokens.get(name).cloned();
             let (account, resource_type) = (workspace.id.to_string(), "workspace");
             audience.map(|audience| Trusting { audience, account, resource_type, is_aws: false })
         }

@@ -2,9 +2,7 @@
 
 use super::NewPromotion;
 use super::rules::{self, Ambiguous, Candidates};
-use crate::formats::atlantis::ProjectLink;
 use crate::targets::discovery::{names_environment, without_environments};
-use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{InvalidField, NewWorkspace, Workspace};
 
 /// The target among all workspaces of `next` with the source's repository and kind; `None` if it is still to be created.
@@ -58,12 +56,11 @@ pub(super) fn check_copy(source: &Workspace, copy: &NewWorkspace) -> Result<(), 
 }
 
 /// A workflow's values are those of the source's environment, and a copy without them would deploy the defaults.
-pub(super) fn check_workflow(
-    source: &Workspace,
-    project: Option<ProjectLink>,
-    next: &str,
-) -> Result<(), InvalidField> {
-    let Some(workflow) = project.and_then(|project| project.workflow) else { return Ok(()) };
+pub(super) fn check_workflow(source: &Workspace, next: &str) -> Result<(), InvalidField> {
+    let Some(workflow) = source.atlantis_project.as_ref().and_then(|project| project.workflow.as_ref())
+    else {
+        return Ok(());
+    };
     let reason = format!(
         "no workspace in {next} matches {}, which gets values from the Atlantis workflow {workflow}; add a project for \
          {next} to atlantis.yaml",
@@ -73,12 +70,10 @@ pub(super) fn check_workflow(
 }
 
 /// A copy has no variant, so `get_env` would return its default, which names another environment.
-pub(super) fn check_variant(
-    source: &Workspace,
-    variant: Option<&Variant>,
-    next: &str,
-) -> Result<(), InvalidField> {
-    let Some(name) = variant.and_then(|variant| variant.variables.keys().next()) else { return Ok(()) };
+pub(super) fn check_variant(source: &Workspace, next: &str) -> Result<(), InvalidField> {
+    let Some(name) = source.variant.as_ref().and_then(|variant| variant.variables.keys().next()) else {
+        return Ok(());
+    };
     let reason = format!(
         "no workspace in {next} matches {}, whose state {name} selects; import one with --each {name}=VALUE",
         source.name

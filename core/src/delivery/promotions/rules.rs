@@ -122,6 +122,7 @@ pub(super) fn copy_of(source: &Workspace, environment: &str, new: &NewPromotion)
             .cloned(),
         gcp_project_id: new.gcp_project_id.as_ref().or(source.gcp_project_id.as_ref()).cloned(),
         cluster_id: new.cluster_id.or(source.cluster_id),
+        ..NewWorkspace::default()
     }
 }
 

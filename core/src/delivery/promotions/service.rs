@@ -15,7 +15,6 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::config::{self, registry};
 use crate::platform::db::{Query, Tx};
-use crate::targets::pools::admission;
 use crate::targets::variables::copies::{self, Copied};
 use crate::targets::workspaces::selections::Shift;
 use crate::targets::workspaces::writes::{self, Consent, Written};
@@ -85,9 +84,7 @@ pub async fn create(
     store::remember(tx, unit, id, target.id).await?;
     let run = plan(tx, deps, ctx, &source, &target, new, proven.as_ref()).await?;
     let mut shared_with_source = rules::shared(&source, &target);
-    if let Some(pool) = admission::of_workspace(tx, id).await?
-        && admission::of_workspace(tx, target.id).await?.is_some_and(|other| other.id == pool.id)
-    {
+    if source.options.pool_id.is_some() && source.options.pool_id == target.options.pool_id {
         shared_with_source.push("pool");
     }
     let promotion = Promotion {
@@ -170,11 +167,9 @@ async fn create_target(
     Request { new, consent, .. }: &Request,
 ) -> Result<Written, PromotionError> {
     let copy = rules::copy_of(source, environment, new);
-    let variants = workspaces::imports::variants(tx, &[source.id]).await?;
     counterparts::check_copy(source, &copy)?;
-    counterparts::check_variant(source, variants.get(&source.id), environment)?;
-    let stored = workspaces::options_store::find(tx, source.id).await?;
-    counterparts::check_workflow(source, stored.and_then(|stored| stored.atlantis_project), environment)?;
+    counterparts::check_variant(source, environment)?;
+    counterparts::check_workflow(source, environment)?;
     rules::require_inputs(source, new)?;
     rules::check_cluster(source, copy.cluster_id)?;
     Ok(writes::copy(tx, deps, ctx, source, copy, *consent).await?)

@@ -21,7 +21,7 @@ use crate::platform::business_units;
 use crate::platform::db::Query;
 use crate::platform::grants::{self, Operation};
 use crate::targets::pools::admission::{self, Untrusted};
-use crate::targets::workspaces::{self, Workspace, upload_modes};
+use crate::targets::workspaces::{self, Workspace};
 
 /// The field of the [`RunError::Invalid`] that says the workspace's setting does not allow an upload.
 pub const MODE_FIELD: &str = "uploads";
@@ -161,7 +161,7 @@ pub(crate) async fn require_mode(
     workspace: &Workspace,
     needed: UploadMode,
 ) -> Result<(), RunError> {
-    let mode = upload_modes::get(query, workspace.id).await?;
+    let mode = workspace.options.uploads;
     if mode >= needed {
         return Ok(());
     }

@@ -1,5 +1,6 @@
 //! Starts a state check, stores its reports and cleans up after it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -15,7 +16,6 @@ use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::discovery::service::settings_for;
-use crate::targets::workspaces::options::Options;
 use crate::targets::workspaces::{InvalidField, WorkspaceError, writes};
 
 /// Executors that one check starts.
@@ -45,16 +45,17 @@ pub async fn start(
             invalid(&format!("has more than {GROUPS_MAX} cloud accounts; discover fewer entries")).into()
         );
     }
-    let profiles = new.aws_profiles.into_iter().map(|(name, account)| (name, Some(account)));
-    let options = Options { pool: new.pool, aws_profiles: Some(profiles.collect()), ..Options::default() };
+    let profiles =
+        BTreeMap::from_iter(new.aws_profiles.into_iter().map(|(name, account)| (name, Some(account))));
     let (id, mut groups): (Uuid, _) = (deps.ids.mint(), Vec::new());
     for group in &discovery.state_probes {
         let mut settings = settings_for(group.workspace.clone(), &discovery.repo_url, &discovery.reference);
         (settings.name, settings.tf_working_dir, settings.var_files) =
             (runs::WORKSPACE_NAME.into(), ".".into(), Vec::new());
+        (settings.pool, settings.aws_profiles) = (new.pool.clone(), Some(profiles.clone()));
         store::drop_unregistered(tx, ctx.unit()?, &mut settings).await?;
         let check = StateCheck { backend_defaults: new.backend_config.clone(), ..group.check.clone() };
-        groups.push((writes::insert_hidden(tx, deps, ctx, settings, options.clone()).await?, check));
+        groups.push((writes::insert_hidden(tx, deps, ctx, settings).await?, check));
     }
     for (workspace, check) in groups {
         let run = runs::trigger(tx, deps, ctx, &workspace, &discovery.commit_sha).await?;

@@ -30,8 +30,7 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
-    let stored = workspaces::options_store::find(tx, workspace.id).await?.ok_or(ExecutorError::TicketVoid)?;
-    let options = stored.values;
+    let options = workspace.options.clone();
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
         // Terraform plans an invoked action in refresh-only mode.
@@ -58,12 +57,13 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         build_credentials: options.build_credentials && backend.build_command.is_some(),
         programs: options.programs,
         checkout_name: Some(repository_name(&workspace.repo_url).to_owned())
-            .filter(|name| stored.has_named_checkout && !name.is_empty() && source != Source::Instance),
+            .filter(|name| workspace.has_named_checkout && !name.is_empty() && source != Source::Instance),
         // The server guards an external state itself.
-        unmatched_state: stored
+        unmatched_state: workspace
             .unmatched_state
+            .clone()
             .filter(|_| bundle.phase == RunPhase::Plan && bundle.state.is_none() && !backend.is_external()),
-        atlantis_project: atlantis_project.or(stored.atlantis_project),
+        atlantis_project: atlantis_project.or(workspace.atlantis_project.clone()),
         is_new_stack: backend.is_external()
             && bundle.terraform.workspace_name.is_some()
             && runs::service::external::pin_new_stack(tx, bundle).await?,

@@ -13,7 +13,8 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants;
 use crate::state_backend::tfstates::external;
-use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, options_store};
+use crate::targets::pools::admission;
+use crate::targets::workspaces::{Workspace, WorkspaceError, WorkspaceSearch};
 
 /// Adds their health and the caller's permissions to workspaces that the caller has already been allowed to read. Omits
 /// those that were deleted since.
@@ -118,20 +119,25 @@ pub(super) async fn join(
 ) -> Result<Vec<AssessedWorkspace>, DbError> {
     let ids = Vec::from_iter(views.iter().map(|view| view.workspace.id));
     let mut permissions = grants::service::operations(query, ctx, &ids).await?;
-    let mut details = options_store::of_workspaces(query, &ids).await?;
-    let kept = details.iter().filter(|(_, one)| one.backend.is_external()).map(|(id, _)| *id).collect();
+    let having = |has: fn(&Workspace) -> bool| {
+        Vec::from_iter(views.iter().map(|view| &view.workspace).filter(|one| has(one)).map(|one| one.id))
+    };
+    let (kept, pooled) =
+        (having(|one| one.backend.is_external()), having(|one| one.options.pool_id.is_some()));
     let mut external = external::views(query, kept).await?;
+    let mut pools =
+        if pooled.is_empty() { HashMap::new() } else { admission::of_workspaces(query, pooled).await? };
     let join = |view: WorkspaceView| {
-        let id = view.workspace.id;
-        let details = details.remove(&id)?;
+        let Workspace { id, environment_guessed, is_proposed, .. } = view.workspace;
         Some(AssessedWorkspace {
             assessment: all.remove(&id)?,
-            options: details.values,
-            backend: details.backend,
+            options: view.workspace.options.clone(),
+            pool: pools.remove(&id).map(|pool| pool.name),
+            backend: view.workspace.backend.clone(),
             external_state: external.remove(&id),
-            variant: details.variant,
-            environment_guessed: details.environment_guessed,
-            environment_confirmable: details.environment_guessed && !details.is_proposed,
+            variant: view.workspace.variant.clone(),
+            environment_guessed,
+            environment_confirmable: environment_guessed && !is_proposed,
             permissions: permissions.remove(&id)?,
             selectors: Default::default(),
             warnings: Vec::new(),

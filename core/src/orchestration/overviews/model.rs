@@ -41,6 +41,8 @@ pub struct AssessedWorkspace {
     #[schema(inline)]
     #[expect(missing_docs, reason = "a description would wrap the inlined schema in a `oneOf`")]
     pub options: crate::targets::workspaces::option_table::OptionValues,
+    /// Name of the agent pool of new runs. Null for the installation's own executors.
+    pub pool: Option<String>,
     /// Where its state is stored.
     #[serde(flatten)]
     pub backend: Backend,

@@ -13,9 +13,7 @@ use crate::platform::access::Ctx;
 use crate::platform::selectors::{self, Candidate};
 use crate::platform::teams;
 use crate::targets::workspaces::selections::{Selection, SelectionKind};
-use crate::targets::workspaces::{
-    self, StateWrites, Workspace, WorkspaceError, WorkspaceKind, options_store,
-};
+use crate::targets::workspaces::{self, StateWrites, Workspace, WorkspaceError, WorkspaceKind};
 
 /// The rules that govern a workspace. Only a caller who manages grants sees whom they are for.
 #[plumbline_macros::boxed]
@@ -24,7 +22,7 @@ pub async fn of_workspace(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Wor
     let (unit, conn) = (workspace.business_unit_id, deps.db.conn().await?);
     let candidate = selectors::store::locate(&conn, id).await?.ok_or(WorkspaceError::NotFound)?;
     let facts = store::circumstances(&conn, id).await?.ok_or(WorkspaceError::NotFound)?;
-    let uploads = options_store::modes(&conn, &[id]).await?.remove(&id).ok_or(WorkspaceError::NotFound)?.1;
+    let uploads = workspace.options.uploads;
     let mut rules = Rules::load(&conn, deps, unit).await?;
     rules.modes = gates::charts::modes_of_workspace(&conn, unit, id, rules.modes).await?;
     let covering = rules.selections.covering(&candidate);

@@ -26,6 +26,7 @@ impl FromSql<'_> for AsJson {
         Ok(Self(match *kind {
             Type::BOOL => bool::from_sql(kind, raw)?.into(),
             Type::TEXT => <&str>::from_sql(kind, raw)?.into(),
+            Type::UUID => uuid::Uuid::from_sql(kind, raw)?.to_string().into(),
             _ => Value::from_sql(kind, raw)?,
         }))
     }
@@ -35,6 +36,6 @@ impl FromSql<'_> for AsJson {
     }
 
     fn accepts(kind: &Type) -> bool {
-        matches!(*kind, Type::BOOL | Type::TEXT | Type::JSONB)
+        matches!(*kind, Type::BOOL | Type::TEXT | Type::UUID | Type::JSONB)
     }
 }

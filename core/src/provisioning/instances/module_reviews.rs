@@ -14,6 +14,7 @@ use crate::platform::access::Scope;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query};
+use crate::targets::workspaces::NewWorkspace;
 
 /// Adds the warning to a run that the instance did not order. Call it before the plan's result is stored, so that nothing
 /// approves the plan without it. Not inside a transaction.
@@ -41,8 +42,8 @@ pub(crate) async fn review_manual_run(deps: &Deps, caller: &ExecutorCaller) -> R
     let losses = match plan {
         Some(plan) => {
             let applied = ordered::last_applied(&conn, found.instance.id).await?;
-            let same_version =
-                applied.filter(|(module, _)| module.workspace(&found.name).repo_ref == run.branch);
+            let same_version = applied
+                .filter(|(module, _)| NewWorkspace::of_module(module, &found.name).repo_ref == run.branch);
             find_losses(&conn, &found, &run, &plan, same_version.map(|(module, last)| (module.version, last)))
                 .await?
         }

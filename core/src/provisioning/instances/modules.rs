@@ -32,7 +32,7 @@ use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::provisioning::catalog::{Target, merge};
 use crate::provisioning::previews::{self, Shape, samples};
 use crate::state_backend::tfstates;
-use crate::targets::workspaces::{Workspace, hidden};
+use crate::targets::workspaces::{NewWorkspace, Workspace, hidden};
 
 /// How long a task rests if its run tells it nothing: a lock or a rule may have gone meanwhile.
 const RUN_PAUSE: Duration = Duration::from_secs(300);
@@ -189,7 +189,7 @@ impl Step<'_> {
         }
         module.values.insert(NAME_VARIABLE.into(), json!(instance.release_name));
         module.values.insert(ID_VARIABLE.into(), json!(instance.id));
-        let wanted = module.workspace(&instance.release_name);
+        let wanted = NewWorkspace::of_module(&module, &instance.release_name);
         let workspace = hidden::ensure(tx, self.deps.ids, (operator, instance.id), wanted).await?;
         self.park(RUN_PAUSE).await?;
         let (is_bulk, is_sample) =

@@ -128,7 +128,7 @@ pub(crate) async fn open_profiles(
     deps: &Deps,
     asked: Asked<'_>,
 ) -> Result<Vec<(String, AwsCredentials)>, CredentialsError> {
-    let profiles = aws_profiles::find(query, asked.workspace.id).await?;
+    let profiles = asked.workspace.options.aws_profiles.clone();
     // The workspace's own account may have changed since they were linked.
     aws_profiles::check_default(asked.workspace, &profiles)
         .map_err(|why| CredentialsError::Unusable { account: "the AWS profiles".into(), why })?;

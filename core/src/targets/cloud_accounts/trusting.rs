@@ -12,7 +12,7 @@ use crate::formats::ids::{BusinessUnitId, ClusterId};
 use crate::formats::protocol::TokenFor;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
-use crate::targets::workspaces::{Workspace, audiences, aws_profiles};
+use crate::targets::workspaces::Workspace;
 
 /// An account that trusts tokens of our own issuer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,13 +57,13 @@ pub(crate) async fn has_branch_trust(query: &impl Query, workspace: &Workspace) 
             return Ok(true);
         }
     }
-    for id in aws_profiles::find(query, workspace.id).await?.into_values() {
-        if trusting_account(query, workspace.business_unit_id, AssetProvider::Aws, Some(&id)).await?.is_some()
+    for id in workspace.options.aws_profiles.values() {
+        if trusting_account(query, workspace.business_unit_id, AssetProvider::Aws, Some(id)).await?.is_some()
         {
             return Ok(true);
         }
     }
-    Ok(!audiences::find(query, workspace.id).await?.is_empty())
+    Ok(!workspace.options.identity_tokens.is_empty())
 }
 
 /// The cluster's business unit and AWS account, if that account trusts tokens.

@@ -79,14 +79,11 @@ async fn declarations(
     let select = |tree: &Tree| if is_unit { all_code(tree) } else { root_files(tree, workspace) };
     let mut tree = read_tree(&snapshot, select).await.map_err(git)?;
     tree.paths.retain(|path| is_unit || split(path).1 != UNIT_FILE);
-    let conn = deps.db.conn().await.map_err(database)?;
-    let variant =
-        workspaces::imports::variants(&conn, &[workspace.id]).await.map_err(database)?.remove(&workspace.id);
-    drop(conn);
+
     let (workspace, commit_sha) = (workspace.clone(), Some(snapshot.commit_sha.clone()));
     let parsing = tokio::task::spawn_blocking(move || {
         let survey = Survey::new(&tree, repository_name(&workspace.repo_url));
-        let Workspace { tf_working_dir, var_files, tool, .. } = &workspace;
+        let Workspace { tf_working_dir, var_files, tool, variant, .. } = &workspace;
         Declarations {
             commit_sha,
             workspace_version: Some(workspace.version),
@@ -95,7 +92,7 @@ async fn declarations(
                 (&survey, &tree),
                 tf_working_dir,
                 var_files,
-                variant.unwrap_or_default(),
+                variant.clone().unwrap_or_default(),
                 *tool,
             )
         }

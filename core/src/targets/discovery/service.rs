@@ -19,13 +19,12 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::Tx;
 use crate::platform::secrets::{Domain, Place, SealError, SecretText};
 use crate::platform::tasks::{self, NewTask, TaskKind};
-use crate::targets::state_stores::StateBackend;
 use crate::targets::workspaces::assignments::{self, PathAssignment};
 use crate::targets::workspaces::variants::VARIABLES_MAX;
 use crate::targets::workspaces::variants::check_value;
 use crate::targets::workspaces::{
-    InvalidField, NewWorkspace, RepoUrl, Settings, StateWrites, Tool, WorkspaceError, WorkspaceKind,
-    check_branch, check_working_dir, imports,
+    InvalidField, NewWorkspace, RepoUrl, Settings, Tool, WorkspaceError, WorkspaceKind, check_branch,
+    check_working_dir, imports,
 };
 
 /// Entries that one import takes at most.
@@ -141,14 +140,10 @@ pub(crate) fn settings_for(entry: EntryBody, repo_url: &str, repo_ref: &str) -> 
         terraform_workspace: entry.terraform_workspace,
         tool: entry.tool.unwrap_or(Tool::Terraform),
         tool_version: entry.tool_version,
-        tags: std::collections::BTreeMap::new(),
-        state_writes: StateWrites::RunsOnly,
-        state_backend: StateBackend::default(),
-        webhook_enabled: false,
-        state_aws_account_id: None,
         azure_subscription_id: entry.azure_subscription_id.or(azure_subscription_id),
         gcp_project_id: entry.gcp_project_id.or(gcp_project_id),
         cluster_id: entry.cluster_id,
+        ..NewWorkspace::default()
     }
 }
 

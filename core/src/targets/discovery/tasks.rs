@@ -115,7 +115,7 @@ async fn store_batch(
         is_environment_guessed: one.candidate.environment_guessed,
     });
     let findings = Vec::from_iter(findings);
-    let made = imports::import_with(tx, batch, &findings).await?;
+    let made = imports::import(tx, batch, &findings).await?;
     let with_state = batch.workspaces.iter().zip(details).filter(|(_, one)| one.readiness.needs_state());
     let with_state = Vec::from_iter(with_state.map(|((id, _), _)| *id));
     store::set_declares_state(tx, with_state, true).await?;

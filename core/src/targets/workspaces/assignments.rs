@@ -5,10 +5,9 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::selections::{Selections, Shift};
-use super::writes::{self, Consent, Edit};
+use super::writes::{self, Edit};
 use super::{
-    InvalidField, RepoUrl, Workspace, WorkspaceChange, WorkspaceError, guesses, imports, patterns, rules,
-    store,
+    InvalidField, RepoUrl, Workspace, WorkspaceChange, WorkspaceError, imports, patterns, rules, store,
 };
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
@@ -197,7 +196,7 @@ pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<As
     for (id, _) in all {
         let Some(before) = store::lock(&tx, ctx.scope, id).await? else { continue };
         let wanted = combined(&assignments, &before.tf_working_dir, &before.var_files);
-        let changes = changes(&before, &wanted, guesses::is_guess(&tx, id).await?);
+        let changes = changes(&before, &wanted);
         if changes.is_empty() {
             continue;
         }
@@ -207,9 +206,10 @@ pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<As
             region: wanted.region,
             gcp_project_id: wanted.gcp_project_id.map(Some),
             azure_subscription_id: wanted.azure_subscription_id.map(Some),
+            confirm_access,
             ..WorkspaceChange::default()
         };
-        let edit = Edit { change: Some(change), consent: Consent::of(confirm_access), ..Edit::default() };
+        let edit = Edit::new(change, None);
         let mut written = writes::update_locked(&tx, deps, ctx, before, edit, &selections).await?;
         written.details["assigned"] = json!(changes);
         let Workspace { name, repo_url, tf_working_dir: path, .. } = written.workspace.clone();
@@ -226,7 +226,8 @@ pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<As
     Ok(Assigned { workspaces, unmatched })
 }
 
-fn changes(workspace: &Workspace, wanted: &PathAssignment, is_guess: bool) -> Vec<AssignedSetting> {
+fn changes(workspace: &Workspace, wanted: &PathAssignment) -> Vec<AssignedSetting> {
+    let is_guess = workspace.environment_guessed;
     let (workspace, wanted) = (json!(workspace), json!(wanted));
     let change = |field: &str| {
         let (from, to) = (workspace[field].as_str(), wanted[field].as_str()?);

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{InvalidField, Workspace, WorkspaceKind, options_store};
+use super::{InvalidField, Workspace, WorkspaceKind};
 use crate::Deps;
-use crate::formats::ids::WorkspaceId;
 use crate::formats::variables::environment::{INPUT_PREFIX, check_name};
-use crate::platform::db::{DbError, Query};
 use crate::targets::issuer_keys::{self, check_audience};
 
 /// Audiences by the name of the environment variable that gets the token.
@@ -34,8 +32,4 @@ pub(super) fn check(deps: &Deps, workspace: &Workspace, audiences: &Audiences) -
         check_audience(audience).map_err(|why| invalid(format!("the audience of {name} {why}")))?;
     }
     Ok(())
-}
-
-pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Audiences, DbError> {
-    Ok(options_store::find(query, id).await?.map(|stored| stored.values.identity_tokens).unwrap_or_default())
 }

@@ -5,8 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind, options_store};
-use crate::formats::ids::WorkspaceId;
-use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::db::Tx;
 use crate::targets::cloud_accounts::aws::is_profile_name;
 use crate::targets::cloud_accounts::credentials::aws_number;
 
@@ -38,18 +37,11 @@ pub(super) async fn over(
     Ok(after)
 }
 
-pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<AwsProfiles, DbError> {
-    Ok(options_store::find(query, id).await?.map(|stored| stored.values.aws_profiles).unwrap_or_default())
-}
-
 /// Every AWS account that the workspace names or gets credentials of, sorted.
-pub(crate) async fn all_accounts(
-    query: &impl Query,
-    workspace: &Workspace,
-) -> Result<BTreeSet<String>, DbError> {
+pub(crate) fn all_accounts(workspace: &Workspace) -> BTreeSet<String> {
     let own = [Some(workspace.aws_account_id.clone()), workspace.state_aws_account_id.clone()];
     let own = own.into_iter().flatten().filter(|account| account != "global");
-    Ok(own.chain(find(query, workspace.id).await?.into_values()).collect())
+    own.chain(workspace.options.aws_profiles.values().cloned()).collect()
 }
 
 /// Providers without a profile use the one named `default`, so it cannot differ from the workspace's own account.

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{InvalidField, Workspace, WorkspaceKind, backends_store, check_var_files};
+use super::option_table::with_backend;
+use super::{InvalidField, Workspace, WorkspaceChange, WorkspaceKind, backends_store, check_var_files};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::is_public_setting;
 use crate::formats::workspaces::backends::OLDEST_TERRAGRUNT;
@@ -15,36 +16,33 @@ const COMMAND_BYTES_MAX: usize = 2000;
 const CONFIG_ENTRIES_MAX: usize = 20;
 const CONFIG_ENTRY_BYTES_MAX: usize = 1024;
 
-/// Request to change where a workspace's state is stored. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct BackendChange {
-    /// Who stores the state. Default for a new workspace: `managed`. `external` requires that Plumbline has no state
-    /// for the workspace. Only an adoption changes it back.
-    #[serde(default)]
-    pub state_mode: Option<StateMode>,
-    /// Values of `-backend-config`: `NAME=VALUE`, or a file relative to the working directory. Secrets are rejected.
-    #[serde(default)]
-    pub backend_config: Option<Vec<String>>,
-    /// The program that prepares the working directory. Null for none.
-    #[serde(default, deserialize_with = "super::present")]
-    #[schema(value_type = Option<Wrapper>)]
-    pub wrapper: Option<Option<Wrapper>>,
-    /// A shell command that runs in the working directory before each plan, with the workspace's environment variables.
-    /// Blank text removes it.
-    pub build_command: Option<String>,
-    /// The exact Terragrunt version, which overrides `.terragrunt-version`. Blank text removes it.
-    pub terragrunt_version: Option<String>,
+with_backend! {
+    /// Request to change where a workspace's state is stored. Omitted fields are unchanged.
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct BackendChange {}
+}
+
+impl From<BackendChange> for WorkspaceChange {
+    fn from(change: BackendChange) -> Self {
+        let BackendChange { state_mode, backend_config, wrapper, build_command, terragrunt_version } = change;
+        Self { state_mode, backend_config, wrapper, build_command, terragrunt_version, ..Self::default() }
+    }
+}
+
+impl WorkspaceChange {
+    /// `None` if it names no backend setting.
+    pub(super) fn backend(&self) -> Option<BackendChange> {
+        let Self { state_mode, backend_config, wrapper, build_command, terragrunt_version, .. } =
+            self.clone();
+        let change = BackendChange { state_mode, backend_config, wrapper, build_command, terragrunt_version };
+        (change != BackendChange::default()).then_some(change)
+    }
 }
 
 impl BackendChange {
-    pub const FIELDS: [&str; 5] =
+    pub(super) const FIELDS: [&str; 5] =
         ["state_mode", "backend_config", "wrapper", "build_command", "terragrunt_version"];
-
-    /// `None` if it names no setting.
-    pub fn unless_empty(self) -> Option<Self> {
-        (self != Self::default()).then_some(self)
-    }
 
     /// The validated settings after this change.
     pub(crate) fn over(self, before: &Backend, workspace: &Workspace) -> Result<Backend, InvalidField> {

@@ -6,7 +6,7 @@ use serde_json::json;
 use super::deletion_store::DeletionFacts;
 use super::service::{entry, place};
 use super::{InvalidField, WorkspaceError};
-use super::{backends, deletion_store, former_states_store, store};
+use super::{deletion_store, former_states_store, store};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, StateStoreId, WorkspaceId};
 use crate::formats::runs::RunStatus;
@@ -82,7 +82,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Res
             // The current state may lack what an apply created, so an empty one proves nothing.
             let has_resources =
                 has_resources || workspace.blocked.is_some() || store::has_quarantined_state(tx, id).await?;
-            if has_resources && !force && !backends::find(tx, id).await?.is_external() {
+            if has_resources && !force && !workspace.backend.is_external() {
                 return Err(WorkspaceError::HasResources);
             }
             let approval_rules = deletion_store::approval_rules(tx, id).await?;

@@ -7,8 +7,10 @@ use crate::formats::text::words;
 
 words! {
     /// Where Terraform runs for a configuration with a `cloud` block.
+    #[derive(Default)]
     ExecutionMode {
         /// In a Plumbline run, with gates and approvals.
+        #[default]
         Remote => "remote",
         /// On the user's machine, without gates or approvals. Plumbline only stores and locks the state.
         Local => "local",

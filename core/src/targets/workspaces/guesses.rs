@@ -10,11 +10,6 @@ use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
 use crate::formats::text::shell_word;
 use crate::platform::db::{DbError, Query};
 
-/// Whether the workspace's environment is a guess that no admin has confirmed.
-pub(crate) async fn is_guess(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
-    Ok(notice(query, id).await?.is_some())
-}
-
 /// The notice for approvers, if the environment is a guess.
 pub(crate) async fn notice(query: &impl Query, id: WorkspaceId) -> Result<Option<Notice>, DbError> {
     Ok(notices(query, &[id]).await?.remove(&id))

@@ -6,7 +6,6 @@ use serde_json::json;
 
 use super::Settings;
 use super::backends::Backend;
-pub(crate) use super::imports_store::variants;
 use super::imports_store::{self as store, Import};
 use super::selections::{Selections, Shift};
 use super::variants::Variant;
@@ -41,15 +40,9 @@ pub(crate) struct Findings {
     pub is_environment_guessed: bool,
 }
 
-/// Stores those that are not there, each with its audit entry. Returns the ids of those that this import made, now
-/// or in an earlier attempt; the others exist already.
-pub async fn import(tx: &Tx<'_>, batch: &Batch<'_>) -> Result<Vec<WorkspaceId>, ImportError> {
-    let findings = vec![Findings::default(); batch.workspaces.len()];
-    Ok(import_with(tx, batch, &findings).await?.into_keys().collect())
-}
-
-/// Like [`import`], and returns the grants and rules that cover each workspace. `findings` is in the order of the batch.
-pub(crate) async fn import_with(
+/// Stores those that are not there, each with its audit entry. Returns the workspaces that this import made, now or in an
+/// earlier attempt, with the grants and rules that cover each. `findings` is in the order of the batch.
+pub(crate) async fn import(
     tx: &Tx<'_>,
     batch: &Batch<'_>,
     findings: &[Findings],
@@ -78,17 +71,6 @@ pub(crate) async fn import_with(
         }
     }
     Ok(ours)
-}
-
-/// Account, region, environment and directory of each workspace of a repository.
-pub async fn places(
-    query: &impl Query,
-    unit: BusinessUnitId,
-    repo_url: &str,
-) -> Result<Vec<(String, String, String, String)>, DbError> {
-    let all = existing(query, unit, repo_url).await?.into_iter().map(|(_, workspace)| workspace);
-    let own = all.filter(|workspace| workspace.is_of_repository);
-    Ok(own.map(|it| (it.aws_account_id, it.region, it.environment, it.tf_working_dir)).collect())
 }
 
 /// What discovery needs to know about a workspace.

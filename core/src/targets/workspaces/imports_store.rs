@@ -1,7 +1,5 @@
 //! SQL of imports.
 
-use std::collections::HashMap;
-
 use serde_json::json;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
@@ -105,15 +103,4 @@ pub(super) async fn list_existing(
         Ok((row.get("id"), workspace))
     };
     query.query(LIST_EXISTING, &[&unit, &repo_url]).await?.iter().map(read).collect()
-}
-
-const VARIANTS: &str = "SELECT id, variant FROM workspaces WHERE id = ANY ($1) AND variant IS NOT NULL";
-
-/// Omits the workspaces that have none.
-pub(crate) async fn variants(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, Variant>, DbError> {
-    let rows = query.query(VARIANTS, &[&ids.to_vec()]).await?;
-    rows.iter().map(|row| Ok((row.get("id"), row.try_get::<_, Json<Variant>>("variant")?.0))).collect()
 }

@@ -10,7 +10,6 @@ use crate::platform::db::{DbError, Query};
 
 pub(crate) use super::lookups_store::former_names;
 pub use super::lookups_store::{details, matching, named, projects, renamed};
-pub use super::options_store::modes;
 
 /// The tag whose value is a workspace's project.
 pub const PROJECT_TAG: &str = "project";
@@ -37,8 +36,6 @@ pub struct Criteria {
 pub struct Details {
     /// The slug of its business unit.
     pub unit_slug: String,
-    /// Its description, or empty.
-    pub description: String,
     /// Whether its state lock is held.
     pub is_state_locked: bool,
     /// Resources in its current state, if they were counted.

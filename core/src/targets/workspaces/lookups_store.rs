@@ -86,8 +86,7 @@ pub async fn projects(
 }
 
 const DETAILS: &str = "
-    SELECT w.id, u.slug, coalesce(w.description, '') AS description, t.lock_id IS NOT NULL AS is_state_locked,
-           t.head_resource_count
+    SELECT w.id, u.slug, t.lock_id IS NOT NULL AS is_state_locked, t.head_resource_count
     FROM workspaces w JOIN business_units u ON u.id = w.business_unit_id LEFT JOIN tfstates t ON t.workspace_id = w.id
     WHERE w.id = ANY ($1)";
 
@@ -100,7 +99,6 @@ pub async fn details(
     let found = rows.iter().map(|row| {
         let details = from_row!(Details {
             unit_slug: row.get("slug"),
-            description,
             is_state_locked,
             resource_count: row.get("head_resource_count"),
             ..row

@@ -9,6 +9,7 @@
 mod inputs;
 mod model;
 pub(crate) mod patterns;
+mod requests;
 mod rules;
 pub(crate) mod stages;
 
@@ -59,9 +60,9 @@ pub mod lookups;
 mod lookups_store;
 pub mod option_table;
 #[cfg(feature = "store")]
-pub mod options;
+mod options;
 #[cfg(feature = "store")]
-pub(crate) mod options_store;
+mod options_store;
 #[cfg(feature = "store")]
 mod placement;
 pub mod plan_starts;
@@ -88,7 +89,7 @@ pub mod tasks;
 #[cfg(test)]
 mod tests;
 #[cfg(feature = "store")]
-pub mod upload_modes;
+mod upload_modes;
 pub mod variants;
 #[cfg(feature = "store")]
 pub mod writes;
@@ -97,15 +98,12 @@ pub use crate::formats::fields::InvalidField;
 pub use crate::formats::repositories::{
     LocalRepos, RepoUrl, Transport, check_branch, check_working_dir, may_reach,
 };
-pub use crate::formats::workspaces::{NewWorkspace, StateWrites, Tool, WorkspaceKind, check_environment};
+pub use crate::formats::workspaces::{StateWrites, Tool, WorkspaceKind, check_environment};
 #[cfg(feature = "store")]
 pub use error::WorkspaceError;
 pub(crate) use inputs::{check_terraform_workspace, check_var_files};
-pub use model::present;
-pub use model::{
-    Blocked, DriftStatus, Locked, PathStatus, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceOrder,
-    WorkspaceSearch,
-};
+pub use model::{Blocked, DriftStatus, Locked, PathStatus, Workspace, WorkspaceOrder, WorkspaceSearch};
+pub use requests::{NewWorkspace, WorkspaceChange, present};
 pub use rules::{Links, Settings, TagFilter, check_version};
 #[cfg(feature = "store")]
 pub(crate) use rules::{check_account, check_region};

@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
-use super::{NewWorkspace, StateWrites, TagFilter, Tool, WorkspaceKind};
+use super::option_table::OptionValues;
+use super::variants::Variant;
+use super::{StateWrites, TagFilter, Tool, WorkspaceKind};
+use crate::formats::atlantis::ProjectLink;
 use crate::formats::ids::{BusinessUnitId, ClusterId, RunId, UserId, WorkspaceId};
 use crate::formats::text::words;
+use crate::formats::workspaces::backends::Backend;
 use crate::targets::state_stores::StateBackend;
 
 words! {
@@ -134,6 +138,34 @@ pub struct Workspace {
     pub created_at: DateTime<Utc>,
     /// Time of the last update.
     pub updated_at: DateTime<Utc>,
+    // The API's `Workspace` shows some of the following fields beside this record.
+    /// The values of the option table.
+    #[serde(skip)]
+    pub options: OptionValues,
+    /// Until an admin sets the upload mode, it depends on whether the workspace has a repository.
+    #[serde(skip)]
+    pub is_upload_mode_set: bool,
+    /// Where its state is stored, and what prepares its directory.
+    #[serde(skip)]
+    pub backend: Backend,
+    /// What selects its state among those of its directory.
+    #[serde(skip)]
+    pub variant: Option<Variant>,
+    /// Whether the environment is a guess that no admin has confirmed.
+    #[serde(skip)]
+    pub environment_guessed: bool,
+    /// Whether only a pull request has the workspace.
+    #[serde(skip)]
+    pub is_proposed: bool,
+    /// Whether the checkout directory of its runs has the repository's name.
+    #[serde(skip)]
+    pub has_named_checkout: bool,
+    /// A state that matched no stack at the import, and may be this stack's.
+    #[serde(skip)]
+    pub unmatched_state: Option<String>,
+    /// The Atlantis project from which it was imported.
+    #[serde(skip)]
+    pub atlantis_project: Option<ProjectLink>,
 }
 
 impl Workspace {
@@ -141,106 +173,6 @@ impl Workspace {
     pub fn takes_next_run(&self) -> bool {
         self.active_run_id.is_none() && self.blocked.is_none() && self.locked.is_none()
     }
-}
-
-/// Request to update a workspace. Omitted fields are unchanged. The kind cannot be changed.
-#[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields, default)]
-#[expect(missing_docs, reason = "the fields are those of NewWorkspace")]
-#[schema(as = WorkspaceChangeRecord)]
-pub struct WorkspaceChange {
-    pub name: Option<String>,
-    /// Specifying it, even unchanged, confirms a guessed environment.
-    pub environment: Option<String>,
-    pub repo_url: Option<String>,
-    pub aws_account_id: Option<String>,
-    pub region: Option<String>,
-    pub repo_ref: Option<String>,
-    pub tf_working_dir: Option<String>,
-    /// Replaces all var files.
-    pub var_files: Option<Vec<String>>,
-    /// The value of `terraform.workspace`. `null` resets it to `default`.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<String>)]
-    pub terraform_workspace: Option<Option<String>>,
-    pub tool: Option<Tool>,
-    /// Tool version or version constraint. `null` selects the newest version available.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<String>)]
-    pub tool_version: Option<Option<String>>,
-    /// Replaces all tags.
-    pub tags: Option<BTreeMap<String, String>>,
-    pub state_writes: Option<StateWrites>,
-    pub state_backend: Option<StateBackend>,
-    pub webhook_enabled: Option<bool>,
-    /// Registered AWS account whose credentials runs use. `null` reverts to `aws_account_id`.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<String>)]
-    pub state_aws_account_id: Option<Option<String>>,
-    /// Registered Azure subscription to link. `null` removes the link.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<String>)]
-    pub azure_subscription_id: Option<Option<String>>,
-    /// Registered GCP project to link. `null` removes the link.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<String>)]
-    pub gcp_project_id: Option<Option<String>>,
-    /// Registered Kubernetes cluster to link. `null` removes the link.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<uuid::Uuid>)]
-    pub cluster_id: Option<Option<ClusterId>>,
-}
-
-/// Tells `null` (clear it) from an absent field (keep it).
-pub fn present<'de, D, T>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
-where
-    D: Deserializer<'de>,
-    T: Deserialize<'de>,
-{
-    Option::deserialize(deserializer).map(Some)
-}
-
-impl WorkspaceChange {
-    /// What the workspace would be after the edit; still to be validated.
-    pub fn over(self, now: Workspace) -> NewWorkspace {
-        NewWorkspace {
-            name: self.name.unwrap_or(now.name),
-            environment: self.environment.unwrap_or(now.environment),
-            repo_url: self.repo_url.unwrap_or(now.repo_url),
-            kind: now.kind,
-            aws_account_id: self.aws_account_id.unwrap_or(now.aws_account_id),
-            region: self.region.unwrap_or(now.region),
-            repo_ref: self.repo_ref.unwrap_or(now.repo_ref),
-            tf_working_dir: self.tf_working_dir.unwrap_or(now.tf_working_dir),
-            var_files: self.var_files.unwrap_or(now.var_files),
-            terraform_workspace: self.terraform_workspace.unwrap_or(now.terraform_workspace),
-            tool: self.tool.unwrap_or(now.tool),
-            tool_version: self.tool_version.unwrap_or(now.tool_version),
-            tags: self.tags.unwrap_or(now.tags),
-            state_writes: self.state_writes.unwrap_or(now.state_writes),
-            state_backend: self.state_backend.unwrap_or(now.state_backend),
-            webhook_enabled: self.webhook_enabled.unwrap_or(now.webhook_enabled),
-            state_aws_account_id: self.state_aws_account_id.unwrap_or(now.state_aws_account_id),
-            azure_subscription_id: self.azure_subscription_id.unwrap_or(now.azure_subscription_id),
-            gcp_project_id: self.gcp_project_id.unwrap_or(now.gcp_project_id),
-            cluster_id: self.cluster_id.unwrap_or(now.cluster_id),
-        }
-    }
-}
-
-/// Which workspaces a list shows.
-#[derive(Clone, Debug, Default)]
-pub struct WorkspaceFilter {
-    /// Exactly this environment.
-    pub environment: Option<String>,
-    /// Exactly this region.
-    pub region: Option<String>,
-    /// Exactly this account.
-    pub aws_account_id: Option<String>,
-    /// The name contains this, whatever the case.
-    pub name_contains: Option<String>,
-    /// Has this tag.
-    pub tag: Option<TagFilter>,
 }
 
 /// Sort order of a list of workspaces.
@@ -254,11 +186,19 @@ pub enum WorkspaceOrder {
     Newest,
 }
 
-/// A [`WorkspaceFilter`] with further conditions and a sort order.
+/// Which workspaces a list shows, and in which order.
 #[derive(Clone, Debug, Default)]
 pub struct WorkspaceSearch {
-    /// The basic conditions.
-    pub filter: WorkspaceFilter,
+    /// Exactly this environment.
+    pub environment: Option<String>,
+    /// Exactly this region.
+    pub region: Option<String>,
+    /// Exactly this account.
+    pub aws_account_id: Option<String>,
+    /// The name contains this, whatever the case.
+    pub name_contains: Option<String>,
+    /// Has this tag.
+    pub tag: Option<TagFilter>,
     /// Exactly this drift status.
     pub drift: Option<DriftStatus>,
     /// Exactly this kind.

@@ -1,4 +1,4 @@
-//! Writes the settings that [`Workspace`] lacks, and has the rules that [`TABLE`] names.
+//! Writes the options and the backend of a workspace, and has the rules that [`TABLE`] names.
 
 use std::collections::BTreeMap;
 
@@ -9,21 +9,19 @@ use super::aws_profiles::AwsProfiles;
 use super::backends::{Backend, BackendChange, StateMode};
 use super::execution_modes::ExecutionMode;
 use super::option_table::{Flag, TABLE};
-use super::options_store::{self, Stored};
 use super::{
-    InvalidField, Workspace, WorkspaceError, WorkspaceKind, audiences, aws_profiles, descriptions, drift,
-    placement, profiles, upload_modes,
+    InvalidField, Workspace, WorkspaceChange, WorkspaceError, WorkspaceKind, audiences, aws_profiles,
+    descriptions, drift, options_store, placement, profiles, upload_modes,
 };
 use crate::Deps;
+use crate::formats::ids::PoolId;
 use crate::formats::notices::{self, Notice};
 use crate::formats::programs::{self, Programs};
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::{AccessError, Ctx, Permission};
-use crate::platform::db::Tx;
+use crate::platform::db::{DbError, Tx};
 use crate::platform::profiles::DEFAULT;
-use crate::targets::pools::NONE;
-
-pub use super::option_table::Options;
+use crate::targets::pools::{NONE, admission};
 
 const UPLOADS: &str = "Uploaded code can read the workspace's secrets, state and plan credentials without leaving a \
     commit. Every user who may apply can upload code.";
@@ -50,18 +48,17 @@ pub(super) struct Applied {
 pub(super) struct Write<'a> {
     tx: &'a Tx<'a>,
     deps: &'a Deps,
-    workspace: &'a Workspace,
-    before: &'a Stored,
-    pub(super) after: Stored,
+    before: &'a Workspace,
+    pub(super) after: Workspace,
     /// The name of the current row.
     pub(super) field: &'static str,
     applied: Applied,
 }
 
-impl Options {
+impl WorkspaceChange {
     /// What the caller needs beyond the permission to administer the workspace.
     pub(super) fn authorize(&self, ctx: &Ctx) -> Result<(), AccessError> {
-        if self.backend.is_some() {
+        if self.backend().is_some() {
             ctx.require(Permission::AdministerState)?;
         }
         if ctx.workspaces().is_some() && self.reach_other_workspaces() {
@@ -70,33 +67,34 @@ impl Options {
         Ok(())
     }
 
-    /// Validates and stores them, without raising the version. `workspace` is locked and has its other new settings.
-    pub(super) async fn apply(
+    /// Validates and stores the options and the backend, without raising the version. `workspace` is locked and has its
+    /// other new settings.
+    pub(super) async fn apply_options(
         mut self,
         tx: &Tx<'_>,
         deps: &Deps,
-        workspace: &Workspace,
+        workspace: &mut Workspace,
     ) -> Result<Applied, WorkspaceError> {
         let affects_runs = self.reach_other_workspaces();
         if !affects_runs && self.specified().next().is_none() {
             return Ok(Applied::default());
         }
-        let before = options_store::find(tx, workspace.id).await?.ok_or(WorkspaceError::NotFound)?;
+        let before = &*workspace;
         // The installation may lack a profile that the pool's agents have.
-        if before.pool_id.is_some() && self.pool.as_deref() == Some(NONE) {
-            self.executor_profile = self.executor_profile.or(before.values.executor_profile.clone());
+        if before.options.pool_id.is_some() && self.pool.as_deref() == Some(NONE) {
+            self.executor_profile = self.executor_profile.or(before.options.executor_profile.clone());
         }
         let (after, applied) = (before.clone(), Applied::default());
-        let mut write = Write { tx, deps, workspace, before: &before, after, field: "backend", applied };
-        if let Some(change) = self.backend.take() {
+        let mut write = Write { tx, deps, before, after, field: "backend", applied };
+        if let Some(change) = self.backend() {
             write.after.backend = write.backend(change).await?;
         }
         self.run_rules(&mut write).await?;
         let Write { mut after, mut applied, .. } = write;
         // A later command must not get the credentials unasked.
-        after.values.build_credentials &= after.backend.build_command.is_some();
-        applied.warnings.extend(new_risks(&before, &after));
-        let (old, new) = (&before.values, &after.values);
+        after.options.build_credentials &= after.backend.build_command.is_some();
+        applied.warnings.extend(new_risks(before, &after));
+        let (old, new) = (&before.options, &after.options);
         // A run under way pinned these.
         let moves = after.backend != before.backend
             || new.aws_profiles != old.aws_profiles
@@ -109,25 +107,26 @@ impl Options {
             super::store::mark_retargeted(tx, workspace.id).await?;
         }
         // Other tools, or another network, can find other differences.
-        if moves || new.executor_profile != old.executor_profile || after.pool_id != before.pool_id {
+        if moves || new.executor_profile != old.executor_profile || new.pool_id != old.pool_id {
             drift::doubt(tx, workspace.id).await?;
         }
-        applied.is_stored = after != before;
+        applied.is_stored = after != *before;
         if applied.is_stored {
-            options_store::set(tx, workspace.id, &after).await?;
+            options_store::set(tx, &after).await?;
         }
         if affects_runs {
-            applied.warnings.extend(placement::warnings(tx, workspace, &before, &after).await?);
+            applied.warnings.extend(placement::warnings(tx, before, &after).await?);
         }
-        applied.changed = changed_fields(&before, &after);
+        applied.changed = changed_fields(before, &after);
         applied.new_state_mode =
             Some(after.backend.state_mode).filter(|mode| *mode != before.backend.state_mode);
+        *workspace = after;
         Ok(applied)
     }
 
     /// Whether they choose credentials, a network, a state or unreviewed code, which other workspaces may share.
     fn reach_other_workspaces(&self) -> bool {
-        self.backend.is_some() || self.specified().any(|row| row.flags.contains(&Flag::Shared))
+        self.backend().is_some() || self.specified().any(|row| row.flags.contains(&Flag::Shared))
     }
 }
 
@@ -135,7 +134,7 @@ type Checked<T> = Result<T, WorkspaceError>;
 
 impl Write<'_> {
     pub(super) async fn terraform_only(&self, is_on: bool) -> Checked<bool> {
-        if is_on && self.workspace.kind != WorkspaceKind::Terraform {
+        if is_on && self.before.kind != WorkspaceKind::Terraform {
             return Err(InvalidField::new(self.field, "requires a Terraform workspace").into());
         }
         Ok(is_on)
@@ -145,22 +144,22 @@ impl Write<'_> {
         &mut self,
         changes: BTreeMap<String, Option<String>>,
     ) -> Checked<AwsProfiles> {
-        let from = &self.before.values.aws_profiles;
-        let to = aws_profiles::over(self.tx, self.workspace, from, changes).await?;
+        let from = &self.before.options.aws_profiles;
+        let to = aws_profiles::over(self.tx, self.before, from, changes).await?;
         self.audit(json!({ "from": from, "to": to }));
         Ok(to)
     }
 
     pub(super) async fn identity_tokens(&mut self, wanted: Audiences) -> Checked<Audiences> {
-        audiences::check(self.deps, self.workspace, &wanted)?;
-        self.audit(json!({ "from": self.before.values.identity_tokens, "to": wanted }));
+        audiences::check(self.deps, self.before, &wanted)?;
+        self.audit(json!({ "from": self.before.options.identity_tokens, "to": wanted }));
         Ok(wanted)
     }
 
     pub(super) async fn programs(&mut self, wanted: Programs) -> Checked<Programs> {
         self.terraform_only(!wanted.is_empty()).await?;
         programs::check(&wanted).map_err(|reason| InvalidField::new(self.field, reason))?;
-        self.audit(json!({ "from": self.before.values.programs, "to": wanted }));
+        self.audit(json!({ "from": self.before.options.programs, "to": wanted }));
         Ok(wanted)
     }
 
@@ -177,28 +176,28 @@ impl Write<'_> {
     }
 
     pub(super) async fn execution_mode(&mut self, mode: ExecutionMode) -> Checked<ExecutionMode> {
-        mode.check(self.workspace)?;
+        mode.check(self.before)?;
         self.audit(json!(mode));
         Ok(mode)
     }
 
-    pub(super) async fn pool(&mut self, name: String) -> Checked<Option<String>> {
-        self.after.pool_id = placement::check(self.tx, self.workspace.business_unit_id, &name).await?;
-        self.audit(json!({ "from": self.before.values.pool.as_deref().unwrap_or(NONE), "to": name }));
-        Ok(self.after.pool_id.and(Some(name)))
+    pub(super) async fn pool(&mut self, name: String) -> Checked<Option<PoolId>> {
+        let id = placement::check(self.tx, self.before.business_unit_id, &name).await?;
+        let from = pool_name(self.tx, self.before).await?;
+        self.audit(json!({ "from": from.as_deref().unwrap_or(NONE), "to": name }));
+        Ok(id)
     }
 
     pub(super) async fn executor_profile(&mut self, name: String) -> Checked<Option<String>> {
-        let from = self.before.values.executor_profile.as_deref().unwrap_or(DEFAULT);
+        let from = self.before.options.executor_profile.as_deref().unwrap_or(DEFAULT);
         self.audit(json!({ "from": from, "to": name }));
-        profiles::check(self.tx, self.deps, self.workspace.business_unit_id, self.after.pool_id, &name).await
+        profiles::check(self.tx, self.deps, self.before.business_unit_id, self.after.options.pool_id, &name)
+            .await
     }
 
     pub(super) async fn uploads(&mut self, mode: UploadMode) -> Checked<UploadMode> {
-        let (from, profiles) = (self.before.values.uploads, &self.after.values.aws_profiles);
-        self.applied
-            .warnings
-            .extend(upload_modes::warnings(self.tx, self.workspace.id, mode, profiles).await?);
+        let (from, profiles) = (self.before.options.uploads, &self.after.options.aws_profiles);
+        self.applied.warnings.extend(upload_modes::warnings(self.tx, self.before.id, mode, profiles).await?);
         let is_allowed = from == UploadMode::Off && mode != from;
         self.applied.warnings.extend(is_allowed.then(|| Notice::warning(notices::UPLOADS_ALLOWED, UPLOADS)));
         self.after.is_upload_mode_set = true;
@@ -207,10 +206,10 @@ impl Write<'_> {
     }
 
     async fn backend(&mut self, change: BackendChange) -> Checked<Backend> {
-        let (from, id) = (&self.before.backend, self.workspace.id);
-        let mut to = change.over(from, self.workspace)?;
+        let from = &self.before.backend;
+        let mut to = change.over(from, self.before)?;
         if to.is_external() && !from.is_external() && to.backend_config.is_empty() {
-            let variant = super::imports::variants(self.tx, &[id]).await?.remove(&id).unwrap_or_default();
+            let variant = self.before.variant.clone().unwrap_or_default();
             to.backend_config =
                 variant.backend_file.iter().cloned().chain(variant.backend_settings()).collect();
         }
@@ -224,14 +223,14 @@ impl Write<'_> {
 }
 
 /// The warnings of the settings that a write turns on.
-fn new_risks(before: &Stored, after: &Stored) -> Vec<Notice> {
-    let is_local = |stored: &Stored| stored.values.execution_mode == ExecutionMode::Local;
-    let builds = |stored: &Stored| stored.backend.build_command.is_some();
+fn new_risks(before: &Workspace, after: &Workspace) -> Vec<Notice> {
+    let is_local = |workspace: &Workspace| workspace.options.execution_mode == ExecutionMode::Local;
+    let builds = |workspace: &Workspace| workspace.backend.build_command.is_some();
     let risks = [
         (is_local(after) && !is_local(before), notices::LOCAL_EXECUTION, LOCAL_EXECUTION),
         (builds(after) && !builds(before), notices::BUILD_GETS_SECRETS, BUILD_COMMAND),
         (
-            after.values.build_credentials && !before.values.build_credentials,
+            after.options.build_credentials && !before.options.build_credentials,
             notices::BUILD_GETS_CREDENTIALS,
             BUILD_CREDENTIALS,
         ),
@@ -244,24 +243,30 @@ fn new_risks(before: &Stored, after: &Stored) -> Vec<Notice> {
 }
 
 /// What the copy of a workspace inherits. `backend_config` selects the source's state, and AWS profiles its accounts.
-pub(super) async fn inherited(tx: &Tx<'_>, source: &Workspace) -> Result<Options, WorkspaceError> {
-    let Stored { backend, values, .. } =
-        options_store::find(tx, source.id).await?.ok_or(WorkspaceError::NotFound)?;
-    let backend = (backend != Backend::default()).then_some(BackendChange {
-        state_mode: Some(backend.state_mode),
-        backend_config: None,
-        wrapper: Some(backend.wrapper),
-        build_command: backend.build_command,
-        terragrunt_version: backend.terragrunt_version,
-    });
-    let values = json!(values);
+pub(super) async fn inherited(tx: &Tx<'_>, source: &Workspace) -> Result<WorkspaceChange, DbError> {
+    let mut values = json!(source.options);
+    values["pool"] = json!(pool_name(tx, source).await?);
     let rows = TABLE.iter().filter(|row| row.flags.contains(&Flag::Inherited));
     let request = serde_json::from_value(rows.map(|row| (row.name, values[row.name].clone())).collect());
-    Ok(Options { backend, ..request.expect("an inherited option has the same form in requests") })
+    let mut change: WorkspaceChange = request.expect("an inherited option has the same form in requests");
+    if source.backend != Backend::default() {
+        let Backend { state_mode, wrapper, build_command, terragrunt_version, .. } = source.backend.clone();
+        (change.state_mode, change.wrapper) = (Some(state_mode), Some(wrapper));
+        (change.build_command, change.terragrunt_version) = (build_command, terragrunt_version);
+    }
+    Ok(change)
 }
 
-fn changed_fields(before: &Stored, after: &Stored) -> Vec<&'static str> {
-    let [old, new] = [before, after].map(Stored::record);
-    let names = BackendChange::FIELDS.into_iter().chain(TABLE.iter().map(|row| row.name));
-    names.filter(|name| old[name] != new[name]).collect()
+async fn pool_name(tx: &Tx<'_>, workspace: &Workspace) -> Result<Option<String>, DbError> {
+    if workspace.options.pool_id.is_none() {
+        return Ok(None);
+    }
+    Ok(admission::of_workspace(tx, workspace.id).await?.map(|pool| pool.name))
+}
+
+fn changed_fields(before: &Workspace, after: &Workspace) -> Vec<&'static str> {
+    let [old, new] = [before, after].map(options_store::record);
+    let backend = BackendChange::FIELDS.into_iter().map(|name| (name, name));
+    let fields = backend.chain(TABLE.iter().map(|row| (row.name, row.column)));
+    fields.filter(|(_, column)| old[*column] != new[*column]).map(|(name, _)| name).collect()
 }

@@ -1,7 +1,6 @@
 //! Where the runs of a workspace execute: its agent pool, and the risks of choosing one.
 
-use super::options_store::{self, Stored};
-use super::{InvalidField, Workspace, WorkspaceError};
+use super::{InvalidField, Workspace, WorkspaceError, options_store};
 use crate::formats::ids::{BusinessUnitId, PoolId};
 use crate::formats::notices::{self, Notice};
 use crate::formats::uploads::UploadMode;
@@ -28,14 +27,13 @@ pub(super) async fn check(
 #[plumbline_macros::boxed]
 pub(super) async fn warnings(
     tx: &Tx<'_>,
-    workspace: &Workspace,
-    before: &Stored,
-    after: &Stored,
+    before: &Workspace,
+    after: &Workspace,
 ) -> Result<Vec<Notice>, DbError> {
     let mut warnings = Vec::new();
     let mut warn = |code, text: String| warnings.push(Notice::warning(code, text));
-    if after.pool_id != before.pool_id {
-        let runs = options_store::count_runs_elsewhere(tx, workspace.id, after.pool_id).await?;
+    if after.options.pool_id != before.options.pool_id {
+        let runs = options_store::count_runs_elsewhere(tx, after.id, after.options.pool_id).await?;
         if runs > 0 {
             warn(
                 notices::RUNS_KEEP_POOL,
@@ -46,12 +44,12 @@ pub(super) async fn warnings(
             );
         }
     }
-    let Some(pool) = after.pool_id else { return Ok(warnings) };
-    if after.pool_id != before.pool_id {
+    let Some(pool) = after.options.pool_id else { return Ok(warnings) };
+    if after.options.pool_id != before.options.pool_id {
         let (name, agents_online) = admission::count_online(tx, pool).await?;
         offline_warning(&name, agents_online).into_iter().for_each(|text| warn(notices::POOL_OFFLINE, text));
     }
-    for account in options_store::accounts_trusting_executor(tx, workspace.id).await? {
+    for account in options_store::accounts_trusting_executor(tx, after.id).await? {
         warn(
             notices::AGENTS_NOT_TRUSTED,
             format!(
@@ -60,7 +58,7 @@ pub(super) async fn warnings(
             ),
         );
     }
-    if let Some(profile) = &after.values.executor_profile
+    if let Some(profile) = &after.options.executor_profile
         && !admission::offers_profile(tx, pool, profile).await?
     {
         warn(
@@ -68,7 +66,7 @@ pub(super) async fn warnings(
             format!("no agent of the pool offers the executor profile {profile}; runs wait until one does"),
         );
     }
-    if after.values.uploads != UploadMode::Off
+    if after.options.uploads != UploadMode::Off
         && let Some(text) = admission::refusal(tx, pool, Untrusted::Upload).await?
     {
         warn(notices::POOL_REFUSES_UPLOADS, text);

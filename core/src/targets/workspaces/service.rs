@@ -3,14 +3,13 @@
 use serde_json::{Value, json};
 
 use super::store;
-use super::{Workspace, WorkspaceError, WorkspaceFilter, WorkspaceSearch};
+use super::{Workspace, WorkspaceError};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
-use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// Longest note with which a person unblocks a workspace, in characters.
@@ -22,31 +21,10 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Workspace, W
     store::find(&deps.db.conn().await?, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)
 }
 
-/// The workspaces of the scope, newest first.
-pub async fn list(
-    deps: &Deps,
-    ctx: &Ctx,
-    filter: &WorkspaceFilter,
-    page: PageRequest,
-) -> Result<Page<Workspace>, WorkspaceError> {
-    let search = WorkspaceSearch { filter: filter.clone(), ..WorkspaceSearch::default() };
-    super::search::list(deps, ctx, search, page).await
-}
-
-/// A person has looked at what a lost apply left behind, and lets the workspace go on. In the caller's transaction,
-/// which also starts the next waiting run.
+/// Lets the workspace go on after a user has reviewed what a lost apply left behind. In the caller's transaction, which
+/// also starts the next waiting run. `discarded_state` is the object key of a newer state that the user discards.
 #[plumbline_macros::boxed]
 pub async fn unblock(
-    tx: &Tx<'_>,
-    ctx: &Ctx,
-    id: WorkspaceId,
-    note: &str,
-) -> Result<Workspace, WorkspaceError> {
-    unblock_discarding(tx, ctx, id, note, None).await
-}
-
-/// [`unblock`], which also audits the object key of a newer state that the user discards.
-pub(crate) async fn unblock_discarding(
     tx: &Tx<'_>,
     ctx: &Ctx,
     id: WorkspaceId,

@@ -3,10 +3,13 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::backends::{Backend, StateMode, Wrapper};
+use super::option_table::{OptionValues, option_columns};
 use super::{Blocked, Locked, Settings, TagFilter, Workspace, WorkspaceOrder, WorkspaceSearch};
 use crate::formats::ids::{BusinessUnitId, InstanceId, RunId, UserId, WorkspaceId};
+use crate::formats::uploads::UploadMode;
 use crate::platform::access::Scope;
-use crate::platform::db::{DbError, Param, Query, Row, Tx, from_row};
+use crate::platform::db::{AsJson, DbError, Param, Query, Row, Tx, from_row};
 use crate::platform::page::PageRequest;
 use crate::targets::state_stores::StateBackend;
 
@@ -17,8 +20,11 @@ macro_rules! select {
                     tf_working_dir, tool, tool_version, tags, state_writes, state_backend, webhook_enabled,
                     state_aws_account_id, azure_subscription_id, gcp_project_id, cluster_id, path_status, drift_status, drift_checked_at,
                     is_drift_stale, active_run_id, blocked_at, blocked_reason, blocked_run_id, locked_at, locked_by,
-                    locked_who, locked_reason, version, created_at, updated_at, var_files, terraform_workspace
-             FROM workspaces ",
+                    locked_who, locked_reason, version, created_at, updated_at, var_files, terraform_workspace,
+                    state_mode, backend_config, wrapper, build_command, terragrunt_version, variant, environment_guessed,
+                    proposed_by IS NOT NULL AS is_proposed, has_named_checkout, unmatched_state, atlantis_project, ",
+            option_columns!(),
+            " FROM workspaces ",
             $rest
         )
     };
@@ -32,6 +38,15 @@ fn workspace(row: &Row) -> Result<Workspace, DbError> {
         };
     }
     let blocked_at: Option<chrono::DateTime<chrono::Utc>> = row.get("blocked_at");
+    let is_upload_mode_set = row.get::<_, Option<&str>>("uploads").is_some();
+    let option = |column: &str| match column {
+        "uploads" if !is_upload_mode_set => {
+            json!(if row.get::<_, &str>("repo_url").is_empty() { UploadMode::Apply } else { UploadMode::Off })
+        }
+        _ => row.get::<_, AsJson>(column).0,
+    };
+    let wrapper: Option<Wrapper> =
+        serde_json::from_value(option("wrapper")).map_err(|_| unknown("wrapper"))?;
     Ok(from_row!(Workspace {
         id,
         business_unit_id,
@@ -76,6 +91,24 @@ fn workspace(row: &Row) -> Result<Workspace, DbError> {
         version,
         created_at,
         updated_at,
+        options: OptionValues::from_columns(option)
+            .map_err(|error| DbError::Row(format!("a workspace option is invalid: {error}")))?,
+        is_upload_mode_set: is_upload_mode_set,
+        backend: from_row!(Backend {
+            state_mode: word!("state_mode", StateMode),
+            backend_config,
+            wrapper: wrapper,
+            build_command,
+            terragrunt_version: wrapper.and(row.get("terragrunt_version")),
+            ..row
+        }),
+        variant: serde_json::from_value(option("variant")).map_err(|_| unknown("variant"))?,
+        environment_guessed,
+        is_proposed,
+        has_named_checkout,
+        unmatched_state,
+        atlantis_project: serde_json::from_value(option("atlantis_project"))
+            .map_err(|_| unknown("atlantis_project"))?,
         ..row
     }))
 }
@@ -193,17 +226,17 @@ pub(super) async fn list(
         (WorkspaceOrder::Name, Scope::One(_)) => (BY_NAME_OF_UNIT, Uuid::nil()),
         (WorkspaceOrder::Name, Scope::All) => (BY_NAME_OF_ALL, Uuid::nil()),
     };
-    let filter = &search.filter;
-    let tag = filter.tag.as_ref().map(readings);
+
+    let tag = search.tag.as_ref().map(readings);
     let (unit, cursor, limit) = (scope.unit(), page.cursor.unwrap_or(start), page.limit + 1);
     let (drift, kind) = (search.drift.map(|drift| drift.as_str()), search.kind.map(|kind| kind.as_str()));
     let params: [&dyn Param; 14] = [
         &unit,
         &cursor,
-        &filter.environment,
-        &filter.region,
-        &filter.aws_account_id,
-        &filter.name_contains,
+        &search.environment,
+        &search.region,
+        &search.aws_account_id,
+        &search.name_contains,
         &tag,
         &only,
         &limit,

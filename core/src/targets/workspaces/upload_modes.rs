@@ -1,4 +1,4 @@
-//! Whether a workspace accepts uploaded code.
+//! The risks of accepting uploaded code.
 
 use super::aws_profiles::AwsProfiles;
 use super::options_store;
@@ -9,11 +9,6 @@ use crate::platform::db::{DbError, Query};
 
 const NO_PLAN_ROLE: &str = "This workspace has no separate plan role for all of its credentials, so uploaded code may \
     be able to change infrastructure during its plan, before any approval. Give plans read-only credentials.";
-
-/// The effective setting. `Off` if the workspace does not exist.
-pub async fn get(query: &impl Query, id: WorkspaceId) -> Result<UploadMode, DbError> {
-    Ok(options_store::modes(query, &[id]).await?.remove(&id).map_or(UploadMode::Off, |(_, uploads)| uploads))
-}
 
 /// The risks of a mode in a workspace that will have these AWS profiles.
 pub(super) async fn warnings(

@@ -5,16 +5,14 @@
 //! follows a workspace into an environment that it does not name.
 //! Imports and proposals have no caller to ask, and take only the audit from here ([`Selections`]).
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 
 use super::backends::StateMode;
-use super::options::{self, Applied, Options};
+use super::options::{self, Applied};
 use super::selections::{Selection, Selections, Shift};
 use super::{
-    InvalidField, NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, drift, guesses,
-    guesses_store, selections_store, service, store,
+    InvalidField, NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, drift, guesses_store,
+    selections_store, service, store,
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId, WorkspaceId};
@@ -33,29 +31,16 @@ pub use super::consent::Consent;
 pub struct Edit {
     /// The version that the caller saw. `None` edits whatever is there.
     pub version: Option<i32>,
-    /// Raises the version, even if it changes nothing.
-    pub change: Option<WorkspaceChange>,
-    /// Follows the tags of `change`, and is ignored without it.
-    pub tags: TagEdit,
-    pub options: Options,
+    pub change: WorkspaceChange,
+    /// Reads only the options and the backend of `change`, and raises the version only if they differ.
+    pub is_options_only: bool,
     pub consent: Consent,
 }
 
-/// Changes to some tags, which keep the others.
-#[derive(Debug, Default)]
-pub struct TagEdit {
-    pub set: BTreeMap<String, String>,
-    /// Keys. A missing tag is no error.
-    pub remove: Vec<String>,
-}
-
-impl TagEdit {
-    fn over(self, mut tags: BTreeMap<String, String>) -> BTreeMap<String, String> {
-        tags.retain(|key, _| {
-            !self.remove.iter().chain(self.set.keys()).any(|named| named.eq_ignore_ascii_case(key))
-        });
-        tags.extend(self.set);
-        tags
+impl Edit {
+    /// The edit of an update request, which raises the version even if it changes nothing.
+    pub fn new(change: WorkspaceChange, version: Option<i32>) -> Self {
+        Self { version, consent: Consent::of(change.confirm_access), change, is_options_only: false }
     }
 }
 
@@ -102,9 +87,9 @@ pub async fn create(
     deps: &Deps,
     ctx: &Ctx,
     new: NewWorkspace,
-    options: Options,
 ) -> Result<Written, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
+    let options = new.options();
     options.authorize(ctx)?;
     let written = insert(tx, deps, ctx, ctx.unit()?, new, options).await?;
     written.record(tx, ctx).await?;
@@ -152,15 +137,15 @@ pub(crate) async fn update(
     edit: Edit,
 ) -> Result<Written, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
-    edit.options.authorize(ctx)?;
+    edit.change.authorize(ctx)?;
     let before = store::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     if edit.version.is_some_and(|seen| seen != before.version) {
         return Err(WorkspaceError::VersionMismatch { actual: before.version });
     }
     business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
-    let selections = match edit.change {
-        Some(_) => Selections::of_unit(tx, before.business_unit_id).await?,
-        None => Selections::default(),
+    let selections = match edit.is_options_only {
+        false => Selections::of_unit(tx, before.business_unit_id).await?,
+        true => Selections::default(),
     };
     update_locked(tx, deps, ctx, before, edit, &selections).await
 }
@@ -174,30 +159,30 @@ pub(super) async fn update_locked(
     edit: Edit,
     selections: &Selections,
 ) -> Result<Written, WorkspaceError> {
-    let (id, has_change) = (before.id, edit.change.is_some());
+    let (id, Edit { change, is_options_only, consent, .. }) = (before.id, edit);
     let selected = selections.locate(tx, id).await?;
     let (mut details, mut confirmed) = (json!({}), Vec::new());
-    if let Some(mut change) = edit.change {
-        change.tags = Some(edit.tags.over(change.tags.take().unwrap_or_else(|| before.tags.clone())));
-        let (environment, sets_name) = (change.environment.clone(), change.name.is_some());
-        store_change(tx, deps, ctx, &before, change).await?;
-        if environment.is_some() && guesses::is_guess(tx, id).await? {
+    if !is_options_only {
+        store_change(tx, deps, ctx, &before, change.clone()).await?;
+        if change.environment.is_some() && before.environment_guessed {
             guesses_store::confirm(tx, id).await?;
             details["environment_confirmed"] =
-                json!({ "guess": before.environment, "environment": environment });
+                json!({ "guess": before.environment, "environment": change.environment });
             confirmed.push("environment");
         }
-        if sets_name && store::confirm_name(tx, id).await? {
+        if change.name.is_some() && store::confirm_name(tx, id).await? {
             details["name_confirmed"] = true.into();
             confirmed.push("name");
         }
     }
-    let changed_workspace = get(tx, ctx, id).await?;
-    let applied = edit.options.apply(tx, deps, &changed_workspace).await?;
-    if applied.is_stored && !has_change {
-        store::touch(tx, id).await?;
+    let mut after = get(tx, ctx, id).await?;
+    let applied = change.apply_options(tx, deps, &mut after).await?;
+    if applied.is_stored {
+        if is_options_only {
+            store::touch(tx, id).await?;
+        }
+        after = get(tx, ctx, id).await?;
     }
-    let after = if applied.is_stored { get(tx, ctx, id).await? } else { changed_workspace };
     let fields = changed_fields(&before, &after);
     let changed = Vec::from_iter(fields.iter().map(String::as_str).chain(applied.changed.iter().copied()));
     details["changed"] = json!(changed);
@@ -225,25 +210,27 @@ pub(super) async fn update_locked(
             before.repo_ref
         )));
     }
-    edit.consent.check(&written.workspace, &written.selectors)?;
+    consent.check(&written.workspace, &written.selectors)?;
     Ok(written)
 }
 
-/// Stores a new workspace. The caller authorizes and records it.
-pub(super) async fn insert(
+/// Stores a new workspace, with `options` in place of its own. The caller authorizes and records it.
+async fn insert(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     unit: BusinessUnitId,
     new: NewWorkspace,
-    options: Options,
+    options: WorkspaceChange,
 ) -> Result<Written, WorkspaceError> {
     let settings = Settings::validate_with(new, deps.local_repos(), false)?;
     let id: WorkspaceId = deps.ids.mint();
     store::insert(tx, id, unit, ctx.actor.user_id(), None, &settings).await?;
-    let workspace = get(tx, ctx, id).await?;
-    let applied = options.apply(tx, deps, &workspace).await?;
-    Ok(created(tx, workspace, applied).await?)
+    let mut workspace = get(tx, ctx, id).await?;
+    let applied = options.apply_options(tx, deps, &mut workspace).await?;
+    let shift = Selections::of_unit(tx, unit).await?.since(tx, id, None).await?;
+    let details = service::place(&workspace);
+    Ok(Written::new(Action::WorkspaceCreate, workspace, shift, details, applied))
 }
 
 /// Stores a temporary workspace. Lists omit it like that of a catalog instance, because it is its own `instance_id`.
@@ -252,21 +239,14 @@ pub(crate) async fn insert_hidden(
     deps: &Deps,
     ctx: &Ctx,
     new: NewWorkspace,
-    options: Options,
 ) -> Result<Workspace, WorkspaceError> {
+    let options = new.options();
     options.authorize(ctx)?;
     let (id, settings): (WorkspaceId, _) = (deps.ids.mint(), Settings::validate(new, deps.local_repos())?);
     store::insert(tx, id, ctx.unit()?, ctx.actor.user_id(), Some(InstanceId(id.0)), &settings).await?;
-    let workspace = get(tx, ctx, id).await?;
-    options.apply(tx, deps, &workspace).await?;
+    let mut workspace = get(tx, ctx, id).await?;
+    options.apply_options(tx, deps, &mut workspace).await?;
     Ok(workspace)
-}
-
-/// The result of creating a workspace that is stored.
-pub(super) async fn created(tx: &Tx<'_>, workspace: Workspace, applied: Applied) -> Result<Written, DbError> {
-    let selections = Selections::of_unit(tx, workspace.business_unit_id).await?;
-    let (shift, details) = (selections.since(tx, workspace.id, None).await?, service::place(&workspace));
-    Ok(Written::new(Action::WorkspaceCreate, workspace, shift, details, applied))
 }
 
 async fn get(tx: &Tx<'_>, ctx: &Ctx, id: WorkspaceId) -> Result<Workspace, WorkspaceError> {

@@ -7,7 +7,7 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
-use plumbline_core::targets::workspaces::options::Options;
+use plumbline_core::targets::workspaces::WorkspaceChange;
 use serde::Deserialize;
 
 use super::workspaces::set;
@@ -43,5 +43,11 @@ async fn update_aws_profiles(
     Path(id): Path<WorkspaceId>,
     Body(change): Body<AwsProfilesChange>,
 ) -> Result<Response, Problem> {
-    set(&deps, &ctx, id, Options { aws_profiles: Some(change.aws_profiles), ..Options::default() }).await
+    set(
+        &deps,
+        &ctx,
+        id,
+        WorkspaceChange { aws_profiles: Some(change.aws_profiles), ..WorkspaceChange::default() },
+    )
+    .await
 }

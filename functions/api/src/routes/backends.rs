@@ -8,7 +8,6 @@ use plumbline_core::delivery::runs::service::external::{self, BackendAcceptance}
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
 use plumbline_core::targets::workspaces::backends::BackendChange;
-use plumbline_core::targets::workspaces::options::Options;
 
 use super::workspaces::{answer, set};
 use crate::body::{Body, Path};
@@ -35,7 +34,7 @@ async fn change_workspace_backend(
     Path(id): Path<WorkspaceId>,
     Body(change): Body<BackendChange>,
 ) -> Result<Response, Problem> {
-    set(&deps, &ctx, id, Options { backend: Some(change), ..Options::default() }).await
+    set(&deps, &ctx, id, change.into()).await
 }
 
 /// Accept a new, moved or replaced state in a workspace's own backend. If it is empty, the next apply creates every

@@ -5,8 +5,8 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
+use plumbline_core::targets::workspaces::WorkspaceChange;
 use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
-use plumbline_core::targets::workspaces::options::Options;
 use serde::Deserialize;
 
 use super::workspaces::set;
@@ -41,5 +41,11 @@ async fn set_workspace_execution_mode(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SetExecutionMode>,
 ) -> Result<Response, Problem> {
-    set(&deps, &ctx, id, Options { execution_mode: Some(request.execution_mode), ..Options::default() }).await
+    set(
+        &deps,
+        &ctx,
+        id,
+        WorkspaceChange { execution_mode: Some(request.execution_mode), ..WorkspaceChange::default() },
+    )
+    .await
 }

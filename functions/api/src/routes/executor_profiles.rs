@@ -7,9 +7,8 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
 use plumbline_core::orchestration::workspace_edits;
-use plumbline_core::targets::workspaces::WorkspaceError;
-use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::profiles::{self, ExecutorProfile};
+use plumbline_core::targets::workspaces::{WorkspaceChange, WorkspaceError};
 use serde::{Deserialize, Serialize};
 
 use super::workspaces::answer_write;
@@ -61,7 +60,7 @@ async fn select_executor_profile(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SelectExecutorProfile>,
 ) -> Result<Response, Problem> {
-    let options = Options { executor_profile: Some(request.profile), ..Options::default() };
+    let options = WorkspaceChange { executor_profile: Some(request.profile), ..WorkspaceChange::default() };
     match workspace_edits::set(&deps, &ctx, id, options).await {
         Ok(written) => answer_write(&deps, &ctx, written).await,
         // This route has another name for the field.

@@ -17,7 +17,7 @@ use plumbline_core::formats::uploads::UploadMode;
 use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::grants::Operation;
-use plumbline_core::targets::workspaces::options::Options;
+use plumbline_core::targets::workspaces::WorkspaceChange;
 use serde::{Deserialize, Serialize};
 
 use super::downloads::{DownloadLink, DownloadQuery};
@@ -61,7 +61,7 @@ async fn set_workspace_upload_mode(
     Body(request): Body<SetUploadMode>,
 ) -> Result<Json<Warned<UploadModeResult>>, Problem> {
     let uploads = request.uploads;
-    let options = Options { uploads: Some(uploads), ..Options::default() };
+    let options = WorkspaceChange { uploads: Some(uploads), ..WorkspaceChange::default() };
     let warnings = workspace_edits::set(&deps, &ctx, id, options).await?.warnings;
     Ok(Json(warned(UploadModeResult { uploads, warnings: warnings.clone() }, warnings)))
 }

@@ -8,7 +8,7 @@ use plumbline_core::delivery::runs::service::verdicts::{self, WorkspaceVerdict};
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::deployments::{self, WorkspaceDeployment};
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
-use plumbline_core::targets::workspaces::options::Options;
+use plumbline_core::targets::workspaces::WorkspaceChange;
 use serde::Deserialize;
 
 use super::workspaces::set;
@@ -62,5 +62,11 @@ async fn set_workspace_description(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SetWorkspaceDescription>,
 ) -> Result<Response, Problem> {
-    set(&deps, &ctx, id, Options { description: Some(request.description), ..Options::default() }).await
+    set(
+        &deps,
+        &ctx,
+        id,
+        WorkspaceChange { description: Some(request.description), ..WorkspaceChange::default() },
+    )
+    .await
 }

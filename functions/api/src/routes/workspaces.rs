@@ -1,7 +1,5 @@
 //! Workspaces, and the short tasks that look into repositories.
 
-mod requests;
-
 use std::time::Duration;
 
 use axum::Json;
@@ -23,16 +21,15 @@ use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::targets::discovery::{self, DiscoverBody, ImportBody};
 use plumbline_core::targets::workspaces::assignments::{self, AssignRequest, Assigned};
 use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
-use plumbline_core::targets::workspaces::options::Options;
-use plumbline_core::targets::workspaces::writes::{self, Written};
+use plumbline_core::targets::workspaces::writes::{self, Edit, Written};
 use plumbline_core::targets::workspaces::{
-    self, DriftStatus, TagFilter, Workspace, WorkspaceFilter, WorkspaceKind, WorkspaceSearch, deletion,
+    self, DriftStatus, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceKind, WorkspaceSearch,
+    deletion,
 };
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use self::requests::{Creation, Update};
-use crate::body::{Body, Path, Query, decode, invalid_field};
+use crate::body::{Body, Path, Query, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
@@ -114,17 +111,15 @@ async fn list_workspaces(
     Caller(ctx): Caller,
     Query(query): Query<ListWorkspaces>,
 ) -> Result<Response, Problem> {
-    let filter = WorkspaceFilter {
+    let tag = query.tag.as_deref().map(TagFilter::parse).transpose()?;
+    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
+    let ids = query.ids.map(|list| list.split(',').map(|id| Uuid::parse_str(id).map(WorkspaceId)).collect());
+    let search = WorkspaceSearch {
         environment: query.environment,
         region: query.region,
         aws_account_id: query.aws_account_id,
         name_contains: query.q,
-        tag: query.tag.as_deref().map(TagFilter::parse).transpose()?,
-    };
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    let ids = query.ids.map(|list| list.split(',').map(|id| Uuid::parse_str(id).map(WorkspaceId)).collect());
-    let search = WorkspaceSearch {
-        filter,
+        tag,
         drift: query.drift,
         kind: query.kind,
         blocked: query.blocked,
@@ -159,7 +154,7 @@ async fn get_workspace_facets(
 }
 
 /// Create a workspace with all of its settings. `selectors` in the response lists the grants and rules that cover it.
-#[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = Creation,
+#[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = NewWorkspace,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = AssessedWorkspace),
@@ -168,12 +163,10 @@ async fn get_workspace_facets(
 async fn create_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<Creation>,
+    once: Once<NewWorkspace>,
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, request| {
-        let (new, options) = request.split();
-        let Written { workspace, selectors, warnings, .. } =
-            writes::create(tx, &deps, &ctx, new, options).await?;
+        let Written { workspace, selectors, warnings, .. } = writes::create(tx, &deps, &ctx, request).await?;
         let location = format!("/api/v1/workspaces/{}", workspace.id);
         let view = WorkspaceView { workspace, last_run: None, resource_count: None };
         let shown = AssessedWorkspace {
@@ -203,7 +196,7 @@ async fn get_workspace(
 
 /// Update a workspace. Omitted fields are unchanged. `selectors` in the response lists the grants and rules that it
 /// gained or lost.
-#[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = Update,
+#[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = WorkspaceChange,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
         (status = 200, body = AssessedWorkspace),
@@ -214,9 +207,9 @@ async fn update_workspace(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
     seen: IfMatch,
-    Body(request): Body<Update>,
+    Body(request): Body<WorkspaceChange>,
 ) -> Result<Response, Problem> {
-    let written = workspace_edits::edit(&deps, &ctx, id, request.into_edit(seen.version)).await?;
+    let written = workspace_edits::edit(&deps, &ctx, id, Edit::new(request, seen.version)).await?;
     answer_write(&deps, &ctx, written).await
 }
 
@@ -228,13 +221,13 @@ pub(crate) async fn dry_run(
     body: &[u8],
 ) -> Result<Vec<Notice>, Problem> {
     if let Some(id) = id {
-        let edit = decode::<Update>(body)?.into_edit(None);
+        let edit = Edit::new(decode(body)?, None);
         return Ok(workspace_edits::dry_run(deps, ctx, id, edit).await?);
     }
-    let (new, options) = decode::<Creation>(body)?.split();
+    let new = decode(body)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    Ok(writes::create(&tx, deps, ctx, new, options).await?.warnings)
+    Ok(writes::create(&tx, deps, ctx, new).await?.warnings)
 }
 
 /// Set the environment, account and region of workspaces by path. All selected workspaces change, or none.
@@ -469,14 +462,14 @@ pub(super) async fn answer(
     respond(headers, &assess(deps, ctx, workspace).await?)
 }
 
-/// Sets some settings of a workspace, and responds with it.
+/// Sets options or the backend of a workspace, and responds with it.
 pub(super) async fn set(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    options: Options,
+    change: WorkspaceChange,
 ) -> Result<Response, Problem> {
-    answer_write(deps, ctx, workspace_edits::set(deps, ctx, id, options).await?).await
+    answer_write(deps, ctx, workspace_edits::set(deps, ctx, id, change).await?).await
 }
 
 pub(super) async fn answer_write(deps: &Deps, ctx: &Ctx, written: Written) -> Result<Response, Problem> {

@@ -7,7 +7,6 @@ use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::access::{Ctx, Permission};
-use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::{Workspace, WorkspaceChange, service};
 use serde::Deserialize;
 use serde_json::json;
@@ -142,7 +141,7 @@ async fn replace(
         return Ok(workspace);
     }
     let change = WorkspaceChange { tags: Some(tags), ..WorkspaceChange::default() };
-    super::workspace_edits::write(deps, ctx, &workspace, Some(change), Options::default()).await
+    super::workspace_edits::write(deps, ctx, &workspace, change, false).await
 }
 
 fn bindings(kind: &'static str, workspace: &Workspace) -> Document {

@@ -5,16 +5,14 @@ use std::collections::BTreeMap;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use plumbline_core::Deps;
-use plumbline_core::formats::workspaces::StateBackend;
 use plumbline_core::formats::workspaces::tags::environment_of;
 use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::business_units;
 use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
-use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::writes::{self, Consent, Edit};
 use plumbline_core::targets::workspaces::{
-    NewWorkspace, StateWrites, Tool, Workspace, WorkspaceChange, WorkspaceKind, lookups, service,
+    NewWorkspace, StateWrites, Tool, Workspace, WorkspaceChange, lookups, service,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -64,14 +62,6 @@ impl Attributes {
     fn tool_version(&self) -> Option<String> {
         self.terraform_version.clone().filter(|version| !matches!(version.as_str(), "" | "latest"))
     }
-
-    fn options(&self) -> Options {
-        Options {
-            execution_mode: self.execution_mode,
-            description: self.description.clone(),
-            ..Options::default()
-        }
-    }
 }
 
 /// `backend "remote"` sends its version with this request, and the `cloud` block in an update that follows.
@@ -100,7 +90,7 @@ async fn create(
             renamed.join(" or ")
         )));
     }
-    let id = writes::create(&tx, &deps, &ctx, new, input.attributes.options()).await?.workspace.id;
+    let id = writes::create(&tx, &deps, &ctx, new).await?.workspace.id;
     tx.commit().await?;
     drop(conn);
     Ok(Document::one(resource(&deps, &ctx, id).await?).created())
@@ -154,20 +144,22 @@ async fn edit(
     input: Input<Attributes>,
 ) -> Result<Document, Problem> {
     refuse_unsupported(&input.attributes)?;
-    let (tool_version, options) = (input.attributes.tool_version().map(Some), input.attributes.options());
+    let tool_version = input.attributes.tool_version().map(Some);
     let tags = Some(with_tags(workspace.tags.clone(), &input)?).filter(|tags| *tags != workspace.tags);
-    let Attributes { name, working_directory, .. } = input.attributes;
+    let Attributes { name, working_directory, execution_mode, description, .. } = input.attributes;
     let tf_working_dir = working_directory.as_deref().map(directory);
     let has_change = name.is_some() || tf_working_dir.is_some() || tags.is_some() || tool_version.is_some();
-    let change = has_change.then(|| WorkspaceChange {
-        name,
-        tf_working_dir,
-        tags,
-        tool_version,
-        ..WorkspaceChange::default()
-    });
-    if has_change || options.execution_mode.is_some() || options.description.is_some() {
-        write(deps, ctx, &workspace, change, options).await?;
+    if has_change || execution_mode.is_some() || description.is_some() {
+        let change = WorkspaceChange {
+            name,
+            tf_working_dir,
+            tags,
+            tool_version,
+            execution_mode,
+            description,
+            ..WorkspaceChange::default()
+        };
+        write(deps, ctx, &workspace, change, !has_change).await?;
     }
     Ok(Document::one(resource(deps, ctx, workspace.id).await?))
 }
@@ -178,16 +170,10 @@ pub(super) async fn write(
     deps: &Deps,
     ctx: &Ctx,
     workspace: &Workspace,
-    change: Option<WorkspaceChange>,
-    options: Options,
+    change: WorkspaceChange,
+    is_options_only: bool,
 ) -> Result<Workspace, Problem> {
-    let edit = Edit {
-        version: Some(workspace.version),
-        change,
-        options,
-        consent: Consent::Unseen,
-        ..Edit::default()
-    };
+    let edit = Edit { version: Some(workspace.version), change, is_options_only, consent: Consent::Unseen };
     Ok(workspace_edits::edit(deps, ctx, workspace.id, edit).await?.workspace)
 }
 
@@ -202,26 +188,17 @@ fn new_workspace(input: &Input<Attributes>, tool: Tool) -> Result<NewWorkspace, 
     let is_local = attributes.execution_mode == Some(ExecutionMode::Local);
     Ok(NewWorkspace {
         environment: environment_of(&tags).map_err(|reason| invalid_field("environment", reason))?.to_owned(),
-        repo_url: String::new(),
-        kind: WorkspaceKind::Terraform,
-        aws_account_id: "global".into(),
-        region: "global".into(),
-        repo_ref: "main".into(),
         tf_working_dir: directory(attributes.working_directory.as_deref().unwrap_or_default()),
-        var_files: Vec::new(),
         // As on HCP Terraform. It also tells apart workspaces that have no repository.
         terraform_workspace: Some(name.clone()),
         tool,
         tool_version: attributes.tool_version(),
         state_writes: if is_local { StateWrites::RunsAndPeople } else { StateWrites::RunsOnly },
-        state_backend: StateBackend::Automatic,
-        webhook_enabled: false,
-        state_aws_account_id: None,
-        azure_subscription_id: None,
-        gcp_project_id: None,
-        cluster_id: None,
+        execution_mode: attributes.execution_mode,
+        description: attributes.description.clone(),
         name,
         tags,
+        ..NewWorkspace::default()
     })
 }
 

@@ -137,31 +137,24 @@ async fn resources(deps: &Deps, ctx: &Ctx, workspaces: &[Workspace]) -> Result<V
     let ids = Vec::from_iter(workspaces.iter().map(|workspace| workspace.id));
     let conn = deps.db.conn().await?;
     let details = lookups::details(&conn, &ids).await?;
-    let modes = lookups::modes(&conn, &ids).await?;
     let operations = grants::service::operations(&conn, ctx, &ids).await?;
     let described = workspaces.iter().filter_map(|workspace| {
         let id = &workspace.id;
         let permissions = permissions(ctx, operations.get(id)?);
-        let (mode, uploads) = *modes.get(id)?;
-        Some(describe(workspace, details.get(id)?, mode, uploads, permissions))
+        Some(describe(workspace, details.get(id)?, permissions))
     });
     Ok(described.collect())
 }
 
-fn describe(
-    workspace: &Workspace,
-    details: &Details,
-    mode: ExecutionMode,
-    uploads: UploadMode,
-    permissions: Value,
-) -> Resource {
+fn describe(workspace: &Workspace, details: &Details, permissions: Value) -> Resource {
+    let (mode, uploads) = (workspace.options.execution_mode, workspace.options.uploads);
     // With a repository, clients refuse to apply before they upload anything.
     let is_applied_from_git = uploads != UploadMode::Apply && !workspace.repo_url.is_empty();
     let repository = json!({ "identifier": workspace.repo_url, "branch": workspace.repo_ref });
     let directory = if workspace.tf_working_dir == "." { "" } else { workspace.tf_working_dir.as_str() };
     let attributes = json!({
         "name": workspace.name,
-        "description": details.description,
+        "description": workspace.options.description.as_deref().unwrap_or_default(),
         "environment": workspace.environment,
         "execution-mode": mode,
         "operations": mode == ExecutionMode::Remote,

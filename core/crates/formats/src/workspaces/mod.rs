@@ -1,10 +1,9 @@
-//! Workspace kinds, environment names and promotion chains.
+//! The enums of a workspace's settings, environment names and promotion chains.
 
 pub mod backends;
-pub mod request;
 pub mod tags;
 
-pub use request::{NewWorkspace, StateBackend, StateWrites, Tool};
+use serde::{Deserialize, Serialize};
 
 use crate::text::words;
 
@@ -18,6 +17,45 @@ words! {
         /// A Helm chart.
         Helm => "helm",
     }
+}
+
+words! {
+    /// Tool that runs plans and applies.
+    Tool {
+        /// HashiCorp Terraform.
+        Terraform => "terraform",
+        /// OpenTofu.
+        Tofu => "tofu",
+    }
+}
+
+words! {
+    /// Who can write the workspace's state.
+    StateWrites {
+        /// Only approved runs.
+        RunsOnly => "runs_only",
+        /// Runs, and users with permission to write state.
+        RunsAndPeople => "runs_and_people",
+    }
+}
+
+words! {
+    /// Storage backend for a workspace's Terraform state.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum StateBackend {
+        /// The first state store configured on the workspace's AWS, Azure or GCP account, in that order; else the platform's.
+        #[default]
+        Automatic => "automatic",
+        /// The platform's object store, even if the workspace's cloud accounts have state stores.
+        Platform => "platform",
+        /// The S3 bucket of the workspace's AWS account.
+        S3 => "s3",
+        /// The blob container of the workspace's Azure subscription.
+        Azureblob => "azureblob",
+        /// The Cloud Storage bucket of the workspace's GCP project.
+        Gcs => "gcs",
+    } with parse
 }
 
 /// Refuses what cannot be an environment.

@@ -82,12 +82,11 @@ pub async fn of_workspace(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Snippets {
     ctx.require(Permission::AdministerCloudAccounts)?;
     let conn = deps.db.conn().await?;
     let workspace = find_workspace(&conn, ctx.scope, id).await?;
-    let tokens = workspaces::audiences::find(&conn, id).await?;
     let issuer = issuer(deps);
     let runs = runs(&issuer, workspace.0.business_unit_id, Some(&workspace));
     Ok(commands::identity_tokens(
         runs,
-        &tokens,
+        &workspace.0.options.identity_tokens,
         deps.limits.plan_wall_clock.max(deps.limits.apply_wall_clock),
     ))
 }

@@ -21,7 +21,7 @@ use crate::platform::business_units;
 use crate::platform::db::{Query, Tx};
 use crate::platform::grants::{self, Operation};
 use crate::targets::variables::effective;
-use crate::targets::workspaces::{self, Workspace, WorkspaceKind, upload_modes};
+use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Creates a run and wakes the worker.
 #[plumbline_macros::boxed]
@@ -153,7 +153,7 @@ async fn is_plan_only(
     let (mut is_asked, mut is_limited) = (request.is_plan_only, false);
     if let Some(upload) = request.upload {
         is_asked |= configuration_versions::purpose(query, workspace.id, upload).await?.is_speculative;
-        is_limited = request.is_saved && upload_modes::get(query, workspace.id).await? == UploadMode::Plan;
+        is_limited = request.is_saved && workspace.options.uploads == UploadMode::Plan;
     }
     let (field, reason) = if workspace.kind != WorkspaceKind::Terraform {
         ("workspace", "is a Helm workspace; use `plumb run`")

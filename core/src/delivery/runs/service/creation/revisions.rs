@@ -49,7 +49,8 @@ pub(crate) async fn applied_module(
         return Ok(None);
     }
     Ok(ordered::applied_in(query, workspace.id).await?.map(|module| {
-        let NewWorkspace { repo_url, repo_ref, tf_working_dir, .. } = module.workspace(&workspace.name);
+        let NewWorkspace { repo_url, repo_ref, tf_working_dir, .. } =
+            NewWorkspace::of_module(&module, &workspace.name);
         Workspace { repo_url, repo_ref, tf_working_dir, ..workspace.clone() }
     }))
 }

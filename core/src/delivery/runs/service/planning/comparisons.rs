@@ -54,7 +54,7 @@ pub(crate) async fn settings(
     if let Some(parts) = target.as_array_mut().filter(|_| run.backend != Backend::default()) {
         parts.push(json!(run.backend));
     }
-    let aws_profiles = crate::targets::workspaces::aws_profiles::find(query, workspace.id).await?;
+    let aws_profiles = &workspace.options.aws_profiles;
     if let Some(parts) = target.as_array_mut().filter(|_| !aws_profiles.is_empty()) {
         parts.push(json!(aws_profiles));
     }

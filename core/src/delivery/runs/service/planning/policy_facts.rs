@@ -61,7 +61,7 @@ pub(crate) async fn find(
     let Some(run) = store::find(query, Some(unit), id).await? else { return Ok(None) };
     let workspace = workspaces::service::find(query, Scope::One(unit), run.run.workspace_id).await?;
     let Some(workspace) = workspace else { return Ok(None) };
-    let accounts = workspaces::aws_profiles::all_accounts(query, &workspace).await?;
+    let accounts = workspaces::aws_profiles::all_accounts(&workspace);
     let mut facts = policy_facts(&workspace, &accounts, &of_run(&run), required_tags);
     facts["context"] = context(query, &run, &workspace).await?;
     Ok(Some(facts))

@@ -13,7 +13,7 @@ use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::state_backend::tfstates::external;
 use crate::state_backend::tfstates::pins::{self, Found};
-use crate::targets::workspaces::{self, Workspace, backends};
+use crate::targets::workspaces::{self, Workspace};
 
 /// Request to accept the backend of a workspace whose state is external. Set exactly one field.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
@@ -41,7 +41,7 @@ pub async fn accept(
     let workspace =
         workspaces::service::lock(&tx, ctx.scope, id).await?.ok_or(RunError::NotFound("workspace"))?;
     business_units::service::require_in_use::<RunError>(&tx, ctx, workspace.business_unit_id).await?;
-    if !backends::find(&tx, id).await?.is_external() {
+    if !workspace.backend.is_external() {
         return Err(invalid("id", "Plumbline stores this workspace's state; see `plumb workspace adopt`"));
     }
     external::lock_choices(&tx, workspace.business_unit_id).await?;

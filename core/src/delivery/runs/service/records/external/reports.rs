@@ -26,7 +26,7 @@ use crate::state_backend::tfstates::service::{BegunCopy, StagedCopy, check_copy,
 use crate::state_backend::tfstates::{StateHead, external};
 use crate::targets::workspaces::former_states_store::{self, FormerState};
 use crate::targets::workspaces::selections::Selections;
-use crate::targets::workspaces::{self, Workspace, options_store};
+use crate::targets::workspaces::{self, Workspace};
 
 /// Approval rules that a notice names.
 const RULES_MAX: usize = 10;
@@ -243,7 +243,8 @@ async fn find_problem(
         notices::add(tx, id, &[notice.remedy("Approving this plan accepts the stack as new")]).await?;
     }
     let Some(summary) = summary else { return Ok(None) };
-    let unmatched = options_store::find(tx, workspace).await?.and_then(|stored| stored.unmatched_state);
+    let unmatched =
+        workspaces::service::find(tx, Scope::All, workspace).await?.and_then(|found| found.unmatched_state);
     if let Some(state) = unmatched.filter(|_| found.is_empty && pin.is_none()) {
         let notice = if run.run.command == RunCommand::Plan { Notice::warning } else { Notice::error };
         let notice =
