@@ -2,9 +2,7 @@
 //!
 //! Both are removed before any expression is evaluated, so plans, applies and hooks see the commit's files.
 //!
-//! That happens at the plan's first state request, when the tool has parsed the root module. The tools do not document this
-//! order, so the run fails unless the plan file has the name. An encrypted plan cannot be checked, so its root module stays
-//! changed.
+//! The tools do not document that they parse the root module only once, so the run fails unless the plan file has the name.
 
 use std::fs::File;
 use std::io::{self, Write as _};

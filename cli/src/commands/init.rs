@@ -82,7 +82,7 @@ pub(crate) struct InitArgs {
     /// Branch or tag that new workspaces track (default: that of the existing ones, or the default branch).
     #[arg(long = "ref", value_name = "REF")]
     reference: Option<String>,
-    /// Store a Git token for this repository, from the first line of stdin. Runs can read it.
+    /// Store a Git token for this repository, from the first line of stdin. Executors receive it.
     #[arg(long)]
     token_stdin: bool,
     /// Product of a self-hosted Git host, for pull requests.

@@ -3,6 +3,17 @@
 //! Invariants: an instance and the task that builds it are committed together. Every attempt works on one release, whose name
 //! never changes and never comes back. What is installed is written down only after it was. Nothing is deleted because a look at a
 //! cluster did not find it or does not know it.
+//!
+//! A Terraform instance runs in the business unit that operates the catalog, which owns the module and the cloud account.
+//! Tenant isolation then keeps its state, logs and credentials from the ordering unit. After each apply it records the
+//! state version that has its outputs, because the worker has no key to encrypt them.
+//!
+//! The cluster scan never reads the data of a Secret. It compares metadata and workloads with what the last executor
+//! reported of the live objects, because admission webhooks and defaults make those differ from the manifest. An edit of
+//! another object, such as a `ConfigMap`, is not reported.
+//!
+//! An upgrade that fails before it changes anything holds only its instance, so that one tenant's input cannot keep the
+//! others from a version. A failure that may have changed something halts the rollout.
 
 #[cfg(feature = "store")]
 mod actions;
