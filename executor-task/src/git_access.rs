@@ -119,8 +119,7 @@ async fn app_token(app: &AppKey, source: &Source) -> Result<String, AppTokenErro
     if let Some((.., token)) = minted.iter().find(|(key, ..)| key == app) {
         return Ok(token.clone());
     }
-    let token =
-        app_tokens::mint_within(app, source.allow_private_addresses, &source.private_networks).await?;
+    let token = app_tokens::mint(app, source.allow_private_addresses, &source.private_networks).await?;
     let token = token.into_text();
     minted.push((app.clone(), Instant::now(), token.clone()));
     Ok(token)

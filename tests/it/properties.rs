@@ -226,7 +226,7 @@ proptest! {
         let body = body.to_string();
         let headers = [("x-github-event", event.as_bytes()), ("x-github-delivery", branch.as_bytes())];
         let delivery = RawDelivery { forge: ForgeKind::Github, headers: &headers, body: body.as_bytes() };
-        if let Ok(payload) = payloads::read(&delivery) {
+        if let Ok((payload, _)) = payloads::read(&delivery) {
             let push = payload.hint.push();
             let mut texts = vec![payload.delivery_key.clone(), payload.repository_keys.concat()];
             texts.extend(push.map(|push| push.branch.clone()));

@@ -85,7 +85,7 @@ pub async fn dispatch(deps: &Deps, task: &ClaimedTask) -> Result<Value, RunError
     for (pool, room) in
         [(None, room)].into_iter().chain(pools.into_iter().map(|(pool, room)| (Some(pool), room)))
     {
-        let started = drift::checks::start_due_in(&tx, deps, unit, pool, room).await?;
+        let started = drift::checks::start_due(&tx, deps, unit, pool, room).await?;
         checks += started;
         // Last, so that a rehearsal never makes a drift check overdue.
         let left = usize::try_from(room).unwrap_or(0).saturating_sub(started);

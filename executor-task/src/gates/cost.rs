@@ -185,7 +185,7 @@ async fn ask_infracost(
     log.line("Estimating costs with Infracost");
     let breakdown = program(&infracost::arguments(&file.to_string_lossy()));
     let ended = run_bounded(session, "Infracost", breakdown, &mut kept, log).await?;
-    infracost::estimate_with_catalogue(plan, ended.code, &kept.stdout.bytes, &kept.stderr.bytes, catalogue)
+    infracost::estimate(plan, ended.code, &kept.stdout.bytes, &kept.stderr.bytes, catalogue)
         .map_err(permanent)
 }
 

@@ -270,7 +270,7 @@ pub(super) async fn upgrade(
         rolls_back: !would_lose_data,
     };
     let chart = package.chart().unwrap_or_default();
-    let mut args = client.options.upgrade_with(release, &package.values(), patience, options, &chart);
+    let mut args = client.options.upgrade(release, &package.values(), patience, options, &chart);
     if !compared.applies_server_side {
         args = Helm::without_server_side_apply(args);
     }

@@ -137,7 +137,7 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
         comparisons::record_scan(deps, cluster_id, began_at, &running).await.map_err(retry)?;
         observed.claims = claims.map(|claims| claims.into_iter().map(|it| (it.namespace, it.name)).collect());
         let checked = Some(Vec::from_iter(checked));
-        observations::record_checked(deps, cluster_id, began_at, &observed, checked).await.map_err(retry)?;
+        observations::record(deps, cluster_id, began_at, &observed, checked).await.map_err(retry)?;
     } else {
         observations::forget_health(deps, cluster_id, began_at).await.map_err(retry)?;
     }

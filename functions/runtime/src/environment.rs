@@ -179,22 +179,9 @@ pub fn endpoints(environment: &Environment) -> Result<Endpoints, SettingError> {
     })
 }
 
-/// Only the database, from this process's variables.
-#[deprecated(note = "use `database_from` with `Environment::of_process`")]
-pub fn database_from_environment() -> anyhow::Result<Db> {
-    Ok(database_from(&Environment::of_process())?)
-}
-
 /// Only the database, from the given settings.
 pub fn database_from(environment: &Environment) -> Result<Db, SettingError> {
     database::pool(environment)
-}
-
-/// The address that executors call back.
-#[deprecated(note = "read the callback URL from `Environment`")]
-pub fn launcher_url() -> anyhow::Result<String> {
-    let environment = Environment::of_process();
-    Ok(environment.find_url(CALLBACK_URL)?.map_or_else(|| public_url(&environment), Ok)?)
 }
 
 /// The private networks in which hosts chosen by tenants may be reached. Empty if the variable is not set.

@@ -23,8 +23,6 @@ pub use environment::endpoints;
 pub use environment::{
     Environment, SettingError, database_from, deps_from, deps_from_environment, deps_of, private_networks,
 };
-#[allow(deprecated, reason = "released names")]
-pub use environment::{database_from_environment, launcher_url};
 pub use functions::Function;
 pub use functions::{ROLE_PREFIX, RolePrefix};
 pub use identity::task_identity;

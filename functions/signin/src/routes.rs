@@ -121,8 +121,7 @@ async fn arrive(
     let (outcome, who) = match identified {
         Ok((begun, who)) => {
             let challenge = begun.cli().map(|cli| cli.challenge).or(begun.challenge);
-            let admitted =
-                service::admit_with_challenge(deps, &provider, &begun.state, challenge, &who, attempt).await;
+            let admitted = service::admit(deps, &provider, &begun.state, challenge, &who, attempt).await;
             (admitted, Some(who))
         }
         Err(error) => (Err(error), None),

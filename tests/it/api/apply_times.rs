@@ -5,7 +5,6 @@ use std::time::Duration;
 use http::StatusCode;
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::delivery::schedules::sweeps::start_due;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
@@ -14,6 +13,7 @@ use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, claim_and_prepar
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::plane::databases::POOL_SIZE;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
@@ -63,7 +63,7 @@ async fn approved(world: &WorkspaceFixture, approval: Value) -> String {
 async fn sweep_after(world: &WorkspaceFixture, hours: u32) {
     world.plane.advance(HOUR * hours).await;
     let reconciler = world.plane.as_function(Function::Reconciler);
-    for report in Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await {
+    for report in run_sweeps(&reconciler, &FakeLauncher::default()).await {
         assert!(report.outcome.is_ok(), "{report:?}");
     }
 }

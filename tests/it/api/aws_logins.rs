@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use plumbline_test_support::api::cloud_accounts::{ACCOUNT, Desk, MARK, aws};
@@ -11,6 +10,7 @@ use plumbline_test_support::executors::{
     ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade,
 };
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use serde_json::{Value, json};
 
 const OWN: &str = "555555555555";
@@ -33,8 +33,7 @@ async fn an_expired_login_loses_its_keys_and_fails_runs_until_it_is_renewed() {
 
     for (seconds, has_keys) in [(0, true), (180, false)] {
         desk.plane.advance(Duration::from_secs(seconds)).await;
-        Box::pin(sweeps::run_all(&desk.plane.as_function(Function::Reconciler), &FakeLauncher::default()))
-            .await;
+        run_sweeps(&desk.plane.as_function(Function::Reconciler), &FakeLauncher::default()).await;
         let row =
             desk.plane.db().conn().await.unwrap().query_one("SELECT has_keys FROM aws_accounts", &[]).await;
         assert_eq!(row.unwrap().get::<_, bool>(0), has_keys);

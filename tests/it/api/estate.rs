@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
 use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 /// Runs the reconciler's sweeps, and returns how many units were sampled and how many samples were purged.
 pub(super) async fn sweep(plane: &TestPlane) -> [usize; 2] {
     let reconciler = plane.as_function(Function::Reconciler);
-    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
     ["estate.samples", "estate.retention"]
         .map(|name| reports.iter().find(|report| report.name == name).unwrap().outcome.clone().unwrap())
 }

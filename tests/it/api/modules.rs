@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, FinishedOutcome, TaskClass};
 use plumbline_runtime::Function;
 use plumbline_test_support::git::git;
 use plumbline_test_support::plane::{Answer, TestPlane, slug};
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use serde_json::{Value, json};
 
 const CODE: &str = "variable \"name\" {}\noutput \"id\" { value = var.name }\n";
@@ -82,7 +82,7 @@ impl Registry {
 
     async fn reconcile(&self) {
         let reconciler = self.plane.as_function(Function::Reconciler);
-        let reports = sweeps::run_all(&reconciler, &FakeLauncher::default()).await;
+        let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
         assert!(reports.iter().all(|report| report.outcome.is_ok()), "{reports:?}");
     }
 

@@ -8,12 +8,13 @@ use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::delivery::policies::service::for_run;
 use plumbline_core::delivery::policies::tasks::postpone_check;
-use plumbline_core::orchestration::{dispatch, sweeps};
+use plumbline_core::orchestration::dispatch;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_runtime::Function;
 use plumbline_test_support::plane::slug;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
@@ -57,7 +58,7 @@ impl WorkspaceFixture {
     /// Runs the sweeps and returns how many validations they queued.
     async fn restarted_checks(&self) -> usize {
         let reconciler = self.plane.as_function(Function::Reconciler);
-        let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+        let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
         reports.into_iter().find(|report| report.name == "policies.due").unwrap().outcome.unwrap()
     }
 }

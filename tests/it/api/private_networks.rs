@@ -72,7 +72,7 @@ async fn a_listed_network_is_closed_to_plain_http() {
     assert_eq!(error.to_string(), "the URL for 127.0.0.1 must use HTTPS");
 
     let app = AppKey { app_id: "1".into(), installation_id: 2, api_url: url, private_key: String::new() };
-    let error = app_tokens::mint_within(&app, false, &deps.private_networks).await.unwrap_err();
+    let error = app_tokens::mint(&app, false, &deps.private_networks).await.unwrap_err();
     assert!(error.to_string().contains("over TLS or SSH"), "{error}");
 
     assert_eq!(listener.accept().unwrap_err().kind(), std::io::ErrorKind::WouldBlock);

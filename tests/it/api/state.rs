@@ -64,7 +64,7 @@ async fn an_executors_lock_is_taken_away_only_once_it_has_stopped() {
     let apply = backend.executor(RunPhase::Apply).await;
     let callback = backend.plane.as_function(Function::Callback);
     let info = LockInfo::parse(lock_info("run-lock").as_bytes()).unwrap();
-    service::lock(&callback, &apply, backend.workspace, &info).await.unwrap();
+    service::locks::lock(&callback, &apply, backend.workspace, &info).await.unwrap();
     let lock = backend.lock_path();
     let (status, problem) = backend.as_somebody("DELETE", &lock, &backend.token).await;
     assert_eq!((status, slug(&problem)), (StatusCode::CONFLICT, "holder-may-live"), "{problem}");

@@ -16,18 +16,17 @@ fn the_stages_of_pull_requests_import_in_one_direction() {
 
 #[test]
 fn repositories_and_pull_requests_have_no_import_cycle() {
-    let syncs = ["repository_syncs", "repositories::observation", "repositories::sync"];
     let mut found = Vec::new();
     for (feature, higher) in [("repositories", Some("pull_requests")), ("pull_requests", None)] {
         let is_higher = |path: &&String| {
-            syncs.into_iter().chain(higher).any(|name| path.starts_with(&format!("delivery::{name}")))
+            ["repository_syncs"]
+                .into_iter()
+                .chain(higher)
+                .any(|name| path.starts_with(&format!("delivery::{name}")))
         };
         for (file, code) in files(&format!("core/src/delivery/{feature}")) {
-            if !file.ends_with("/released.rs") {
-                found.extend(
-                    imports(&file, &code).iter().filter(is_higher).map(|path| format!("{file}: {path}")),
-                );
-            }
+            found
+                .extend(imports(&file, &code).iter().filter(is_higher).map(|path| format!("{file}: {path}")));
         }
     }
     assert_eq!(found, Vec::<String>::new());

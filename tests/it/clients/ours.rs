@@ -47,7 +47,7 @@ impl Ours {
         let apply = self.backend.executor(RunPhase::Apply).await;
         let deps = &self.backend.plane.as_function(Function::Callback);
         let info = LockInfo::parse(lock_info("an-executors").as_bytes()).unwrap();
-        service::lock(deps, &apply, workspace, &info).await.unwrap();
+        service::locks::lock(deps, &apply, workspace, &info).await.unwrap();
         let lineage = "00000000-0000-4000-8000-000000000003";
         // The other cases share this task, and Postgres ends a transaction that is idle for 15 seconds.
         let building = tokio::task::spawn_blocking(move || {
@@ -62,10 +62,10 @@ impl Ours {
             (announce(Some("an-executors"), 1, lineage, &body), body)
         });
         let (begin, body) = building.await.unwrap();
-        let upload = service::begin_upload(deps, &apply, workspace, &begin).await.unwrap();
+        let upload = service::uploads::begin_upload(deps, &apply, workspace, &begin).await.unwrap();
         assert!(send_signed(&upload.request, body).await.0.is_success());
-        service::commit_upload(deps, &apply, workspace, upload.upload_id).await.unwrap();
-        service::unlock(deps, &apply, workspace, &info).await.unwrap();
+        service::uploads::commit_upload(deps, &apply, workspace, upload.upload_id).await.unwrap();
+        service::locks::unlock(deps, &apply, workspace, &info).await.unwrap();
     }
 }
 

@@ -6,8 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use http::{Request, StatusCode};
 use plumbline_core::Deps;
-use plumbline_core::delivery::{pull_requests, repositories};
-use plumbline_core::orchestration::sweeps;
+use plumbline_core::delivery::{pull_requests, repositories, repository_syncs};
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, TaskClass, TaskKind};
@@ -17,6 +16,7 @@ use plumbline_test_support::forges::hosted::Delivery;
 use plumbline_test_support::git_flow::functions::OutboundFunction;
 use plumbline_test_support::plane::read;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use serde_json::Value;
 
 use super::harness::{Flow, SECRET};
@@ -97,7 +97,7 @@ impl Flow {
     pub async fn sweep_after(&self, time: Duration) {
         self.plane.advance(time).await;
         let reconciler = self.plane.as_function(Function::Reconciler);
-        for report in Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await {
+        for report in run_sweeps(&reconciler, &FakeLauncher::default()).await {
             assert!(report.outcome.is_ok(), "{report:?}");
         }
     }
@@ -121,7 +121,7 @@ impl Flow {
     ) -> Result<(), repositories::RepositoryError> {
         let worker = self.plane.as_function(Function::Worker);
         if task.kind == TaskKind::RepositorySync {
-            Box::pin(repositories::sync::complete(&worker, task, observed)).await
+            Box::pin(repository_syncs::sync::complete(&worker, task, observed)).await
         } else {
             Box::pin(pull_requests::sync::complete(&worker, task, observed)).await
         }

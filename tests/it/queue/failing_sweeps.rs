@@ -8,6 +8,7 @@ use plumbline_runtime::Function;
 use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::Value;
 
@@ -29,7 +30,7 @@ async fn with_log() -> (WorkspaceFixture, String) {
 /// Runs every sweep, and returns the names of those that fail.
 async fn tick(plane: &TestPlane) -> Vec<&'static str> {
     let reconciler = plane.as_function(Function::Reconciler);
-    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
     reports.iter().filter(|report| report.outcome.is_err()).map(|report| report.name).collect()
 }
 

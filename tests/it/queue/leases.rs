@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::orchestration::{leases, sweeps};
+use plumbline_core::orchestration::leases;
 use plumbline_core::platform::db::{Query, invocation};
 use plumbline_core::platform::ports::ExecutorFate;
 use plumbline_core::platform::tasks::{
@@ -14,6 +14,7 @@ use plumbline_test_support::queue::desk::{
     cheap_limits, enqueue, enqueue_one, new_task, run_task, unit, units,
 };
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 
 const LEASE: Duration = Duration::from_secs(60);
 const SECOND: Duration = Duration::from_secs(1);
@@ -274,7 +275,7 @@ async fn eight_sweeps_at_once_do_each_thing_once() {
     let launcher = FakeLauncher::default();
     let reconciler = plane.as_function(Function::Reconciler);
     let ticks =
-        futures::future::join_all((0..8).map(|_| invocation(sweeps::run_all(&reconciler, &launcher)))).await;
+        futures::future::join_all((0..8).map(|_| invocation(run_sweeps(&reconciler, &launcher)))).await;
 
     for report in ticks.iter().flatten() {
         assert!(report.outcome.is_ok(), "{report:?}");

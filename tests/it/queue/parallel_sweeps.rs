@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::orchestration::sweeps::{self, SweepReport};
+use plumbline_core::orchestration::sweeps::SweepReport;
 use plumbline_core::platform::db::{Query as _, invocation};
 use plumbline_core::platform::tasks::TaskKind;
 use plumbline_runtime::Function;
@@ -11,6 +11,7 @@ use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::queue::desk::cheap_limits;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
@@ -94,7 +95,7 @@ async fn each_sweep_does_its_work_once_when_eight_run_at_once() {
     let launcher = FakeLauncher::default();
     let reconciler = plane.as_function(Function::Reconciler);
     let ticks =
-        futures::future::join_all((0..8).map(|_| invocation(sweeps::run_all(&reconciler, &launcher)))).await;
+        futures::future::join_all((0..8).map(|_| invocation(run_sweeps(&reconciler, &launcher)))).await;
 
     for report in ticks.iter().flatten() {
         assert!(report.outcome.is_ok(), "{report:?}");

@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::db::testing::set_clock_offset;
 use plumbline_emulator::Emulator;
@@ -16,6 +15,7 @@ use plumbline_test_support::emulator::template::initialised;
 use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
 use plumbline_test_support::polling::{ensure, poll};
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use serde_json::json;
 
 use super::places::files;
@@ -97,7 +97,7 @@ async fn sweep_on_day(
 ) {
     set_clock_offset(&deps.db.conn().await.unwrap(), Duration::from_hours(24 * day)).await.unwrap();
     poll(DEADLINE, Duration::from_millis(500), || async {
-        Box::pin(sweeps::run_all(deps, &FakeLauncher::default())).await;
+        run_sweeps(deps, &FakeLauncher::default()).await;
         let hits = search(deps, objects, scanner).await;
         ensure(hits.iter().all(is_allowed), &format!("on day {day}: {hits:#?}"))
     })

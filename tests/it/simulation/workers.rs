@@ -9,12 +9,13 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::orchestration::executors::liveness;
-use plumbline_core::orchestration::{leases, sweeps};
+use plumbline_core::orchestration::leases;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 use plumbline_runtime::Function;
 use plumbline_test_support::executors::{prepare_on, record};
 use plumbline_test_support::git_flow::functions::OutboundFunction;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::queue::warm::prepare_warm;
 use serde_json::json;
 
@@ -187,7 +188,7 @@ impl<'p> World<'p> {
 
     pub async fn run_sweeps(&self) {
         let reconciler = self.plane.as_function(Function::Reconciler);
-        for report in Box::pin(sweeps::run_all(&reconciler, &self.platform())).await {
+        for report in run_sweeps(&reconciler, &self.platform()).await {
             assert!(report.outcome.is_ok(), "{report:?}");
         }
     }

@@ -32,7 +32,10 @@ pub(super) async fn record(plane: &TestPlane, unit: Option<BusinessUnitId>, n: i
 }
 
 pub(super) async fn verify(plane: &TestPlane) -> Verification {
-    audit::service::verify(&plane.as_function(Function::Api), &auditor(Scope::All)).await.expect("verified")
+    audit::service::verify(&plane.as_function(Function::Api), &auditor(Scope::All), None, None)
+        .await
+        .expect("verified")
+        .found
 }
 
 pub(super) async fn checkpoint(plane: &TestPlane) -> bool {
@@ -181,9 +184,11 @@ async fn a_cut_off_end_is_found_through_the_checkpoint() {
     assert_eq!((found.broken[0].chain_id.0, found.broken[0].sequence), (unit.into(), 4));
     assert!(found.checkpoint.is_some_and(|checkpoint| !checkpoint.ok));
 
-    let own = audit::service::verify(&plane.as_function(Function::Api), &auditor(Scope::One(unit)))
-        .await
-        .expect("verified");
+    let own =
+        audit::service::verify(&plane.as_function(Function::Api), &auditor(Scope::One(unit)), None, None)
+            .await
+            .expect("verified")
+            .found;
     assert!(!own.ok, "the unit's own admin sees it too");
 }
 

@@ -67,13 +67,13 @@ async fn a_restored_log_verifies_and_goes_on() {
     assert!(loaded.await.unwrap().success());
 
     let deps = Deps { db: restored.pool(4, PgMode::Direct).unwrap(), ..plane.deps.clone() };
-    let after = audit::service::verify(&deps, &auditor(Scope::All)).await.unwrap();
+    let after = audit::service::verify(&deps, &auditor(Scope::All), None, None).await.unwrap().found;
     assert!(after.ok, "{after:?}");
     assert_eq!((after.chains, after.entries), (before.chains, before.entries));
     let write = deps.db.transaction(async |tx| audit::service::record(tx, &entry(None, 99)).await);
     write.await.unwrap();
     assert!(audit::service::checkpoint(&deps).await.unwrap());
-    let later = audit::service::verify(&deps, &auditor(Scope::All)).await.unwrap();
+    let later = audit::service::verify(&deps, &auditor(Scope::All), None, None).await.unwrap().found;
     assert!(later.ok && later.entries == before.entries + 1, "{later:?}");
 }
 
@@ -94,7 +94,7 @@ async fn a_server_in_another_time_zone_and_with_other_formats_continues_the_same
         let deps = Deps { db: Db::new(&connect).unwrap(), ..plane.deps.clone() };
         let write = deps.db.transaction(async |tx| audit::service::record(tx, &entry(None, 2)).await);
         write.await.unwrap();
-        let there = audit::service::verify(&deps, &auditor(Scope::All)).await.unwrap();
+        let there = audit::service::verify(&deps, &auditor(Scope::All), None, None).await.unwrap().found;
         assert!(there.ok, "{settings}: {there:?}");
         let here = verify(&plane).await;
         assert!(here.ok, "{settings}: {here:?}");

@@ -89,7 +89,7 @@ async fn the_roles_of_the_functions_are_enough_for_sign_in_and_audit() {
     let pair = sessions::service::login(&api, ADMIN_EMAIL, PASSWORD, &origin).await.expect("signed in");
     let pair = sessions::service::refresh(&api, &pair.refresh_token).await.expect("refreshed");
     let ctx = sessions::service::authenticate(&api, &pair.access_token, None).await.expect("known");
-    assert!(audit::service::verify(&api, &ctx).await.expect("verified").ok);
+    assert!(audit::service::verify(&api, &ctx, None, None).await.expect("verified").found.ok);
 
     let tfstate = as_role(&plane, "plumbline_tfstate");
     sessions::service::authenticate(&tfstate, &pair.access_token, None).await.expect("known there too");
@@ -122,7 +122,7 @@ async fn the_roles_of_the_functions_are_enough_for_sign_in_and_audit() {
         write.await.unwrap_or_else(|error| panic!("{role}: {error:?}"));
     }
     let ctx = Ctx { scope: Scope::All, role: Role::Admin, ..ctx };
-    assert!(audit::service::verify(&plane.deps, &ctx).await.expect("verified").ok);
+    assert!(audit::service::verify(&plane.deps, &ctx, None, None).await.expect("verified").found.ok);
 }
 
 #[tokio::test]

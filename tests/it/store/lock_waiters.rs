@@ -75,7 +75,7 @@ async fn the_lock_of_a_run_leads_to_the_run() {
     let apply = backend.executor(RunPhase::Apply).await;
     let info = LockInfo::parse(lock_info("l-1").as_bytes()).unwrap();
     let callback = backend.plane.as_function(Function::Callback);
-    service::lock(&callback, &apply, backend.workspace, &info).await.unwrap();
+    service::locks::lock(&callback, &apply, backend.workspace, &info).await.unwrap();
     let lock = backend.shown().await;
     let url = lock["run_url"].as_str().unwrap();
     assert!(url.ends_with(&format!("/api/v1/runs/{}", lock["run_id"].as_str().unwrap())), "{lock}");

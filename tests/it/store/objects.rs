@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use plumbline_core::formats::protocol::ArtifactKind;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
 use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::store::state_client::{Backend, state};
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
@@ -36,7 +36,7 @@ async fn set(plane: &TestPlane, name: &str, value: Value) {
 async fn exists_after(plane: &TestPlane, days: u64, key: &str) -> bool {
     plane.advance(Duration::from_hours(24 * days)).await;
     let reconciler = plane.as_function(Function::Reconciler);
-    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
     assert!(reports.iter().all(|report| report.outcome.is_ok()), "{reports:?}");
     plane.deps.blobs.head(key).await.unwrap().is_some()
 }

@@ -59,13 +59,13 @@ async fn an_executors_state_calls_take_two_round_trips_after_the_look_up_of_the_
         let write = InlineWrite { lock_id: Some(&lock), content_md5: None, body };
         let mut trips = Vec::new();
         counter.take();
-        service::lock(&deps, &apply, workspace, &info).await.unwrap();
+        service::locks::lock(&deps, &apply, workspace, &info).await.unwrap();
         trips.push(counter.take());
-        service::read(&deps, &apply, workspace).await.unwrap();
+        service::reads::read(&deps, &apply, workspace).await.unwrap();
         trips.push(counter.take());
-        service::write_inline(&deps, &apply, workspace, &write).await.unwrap();
+        service::writes::write_inline(&deps, &apply, workspace, &write).await.unwrap();
         trips.push(counter.take());
-        service::unlock(&deps, &apply, workspace, &info).await.unwrap();
+        service::locks::unlock(&deps, &apply, workspace, &info).await.unwrap();
         trips.push(counter.take());
         assert!(serial == 1 || trips == [2, 1, 2, 2], "{trips:?}");
     }

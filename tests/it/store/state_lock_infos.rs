@@ -16,7 +16,7 @@ async fn whoever_meets_the_lock_of_a_run_is_told_which_run_holds_it_and_where_to
     let deps = backend.plane.as_function(Function::Callback);
     let info = LockInfo::parse(lock_info("l").as_bytes()).unwrap();
     for _ in 0..2 {
-        service::lock(&deps, &apply, backend.workspace, &info).await.unwrap();
+        service::locks::lock(&deps, &apply, backend.workspace, &info).await.unwrap();
     }
     let (status, _, holder) = backend.lock("mine").await;
     assert_eq!(status, StatusCode::LOCKED);
@@ -29,7 +29,7 @@ async fn whoever_meets_the_lock_of_a_run_is_told_which_run_holds_it_and_where_to
     assert!(holder["Who"].as_str().unwrap().contains(&run_id.to_string()), "{holder}");
     let url = format!("{}/runs/{run_id}", backend.plane.deps.public_url);
     assert!(holder["Info"].as_str().unwrap().contains(&url), "{holder}");
-    service::unlock(&deps, &apply, backend.workspace, &info).await.unwrap();
+    service::locks::unlock(&deps, &apply, backend.workspace, &info).await.unwrap();
 }
 
 #[tokio::test]

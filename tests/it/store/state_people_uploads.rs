@@ -186,9 +186,10 @@ async fn nobody_commits_or_finds_the_upload_of_another() {
     let apply = world.backend.executor(RunPhase::Apply).await;
     let callback = world.backend.plane.as_function(Function::Callback);
     let info = LockInfo::parse(lock_info("run").as_bytes()).unwrap();
-    service::lock(&callback, &apply, world.backend.workspace, &info).await.unwrap();
+    service::locks::lock(&callback, &apply, world.backend.workspace, &info).await.unwrap();
     let run: StateUploadBegin = serde_json::from_value(announce(Some("run"), &body)).unwrap();
-    let of_run = service::begin_upload(&callback, &apply, world.backend.workspace, &run).await.unwrap();
+    let of_run =
+        service::uploads::begin_upload(&callback, &apply, world.backend.workspace, &run).await.unwrap();
     let of_run_id = json!({ "upload_id": of_run.upload_id.to_string() });
     assert_eq!(world.commit(&of_run_id).await.0, StatusCode::NOT_FOUND);
     let (status, _, mine) = world.begin(Some("run"), &body).await;
@@ -197,7 +198,7 @@ async fn nobody_commits_or_finds_the_upload_of_another() {
     put(&mine, &body).await;
     assert_eq!(world.commit(&mine).await.2, json!("quarantined"));
     assert!(
-        service::commit_upload(
+        service::uploads::commit_upload(
             &callback,
             &apply,
             world.backend.workspace,

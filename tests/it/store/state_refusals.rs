@@ -44,7 +44,7 @@ async fn an_executor_that_is_found_to_have_stopped_takes_no_lock_any_more() {
     assert!(executors::service::mark_stopped(&stopping, executor_id, "exit code 137").await.unwrap());
 
     // Its LOCK is in flight while somebody marks it as stopped: freed before it was taken, the lock would stay.
-    let lock = service::lock(deps, &apply, backend.workspace, &info);
+    let lock = service::locks::lock(deps, &apply, backend.workspace, &info);
     let stop = async {
         backend.plane.until_a_lock_is_waited_for().await;
         stopping.commit().await.unwrap();

@@ -35,15 +35,20 @@ impl RunUploadFixture {
         let backend = Backend::on(plane).await;
         let apply = backend.executor(RunPhase::Apply).await;
         let info = LockInfo::parse(lock_info("l").as_bytes()).unwrap();
-        service::lock(&backend.plane.as_function(Function::Callback), &apply, backend.workspace, &info)
-            .await
-            .unwrap();
+        service::locks::lock(
+            &backend.plane.as_function(Function::Callback),
+            &apply,
+            backend.workspace,
+            &info,
+        )
+        .await
+        .unwrap();
         Self { backend, apply, _store: store }
     }
 
     async fn begin(&self, serial: i64, body: &str) -> StateUploadAnswer {
         let begin = announce("l", serial, body);
-        service::begin_upload(
+        service::uploads::begin_upload(
             &self.backend.plane.as_function(Function::Callback),
             &self.apply,
             self.backend.workspace,
@@ -54,7 +59,7 @@ impl RunUploadFixture {
     }
 
     async fn commit(&self, upload: &StateUploadAnswer) -> Result<StateUploadCommit, StateError> {
-        service::commit_upload(
+        service::uploads::commit_upload(
             &self.backend.plane.as_function(Function::Callback),
             &self.apply,
             self.backend.workspace,
@@ -65,7 +70,7 @@ impl RunUploadFixture {
 
     async fn unlock(&self) -> Result<(), StateError> {
         let info = LockInfo::parse(lock_info("l").as_bytes()).unwrap();
-        service::unlock(
+        service::locks::unlock(
             &self.backend.plane.as_function(Function::Callback),
             &self.apply,
             self.backend.workspace,
@@ -154,7 +159,7 @@ async fn a_state_of_30_megabytes_never_passes_through_the_control_plane() {
     assert_eq!(status, StatusCode::TEMPORARY_REDIRECT);
     let read = reqwest::get(headers["location"].to_str().unwrap()).await.unwrap().bytes().await.unwrap();
     assert!(read == body);
-    let read = service::read(
+    let read = service::reads::read(
         &world.backend.plane.as_function(Function::Callback),
         &world.apply,
         world.backend.workspace,
@@ -204,7 +209,7 @@ async fn an_upload_that_is_committed_after_its_lock_was_lost_is_quarantined() {
     world.lose_the_lock().await;
     // Not even the same id, taken again by the same executor, lets the old upload in.
     let info = LockInfo::parse(lock_info("l").as_bytes()).unwrap();
-    service::lock(
+    service::locks::lock(
         &world.backend.plane.as_function(Function::Callback),
         &world.apply,
         world.backend.workspace,
@@ -224,17 +229,18 @@ async fn an_upload_begun_without_the_lock_is_taken_for_quarantine() {
     let body = state(1, "l", "a");
     let (deps, workspace) = (&world.backend.plane.as_function(Function::Callback), world.backend.workspace);
     let other = world.backend.executor(RunPhase::Apply).await;
-    let begun = service::begin_upload(deps, &other, workspace, &announce("l", 1, &body)).await.unwrap();
+    let begun =
+        service::uploads::begin_upload(deps, &other, workspace, &announce("l", 1, &body)).await.unwrap();
     upload(&begun.request, &body).await;
     // It is the other executor's upload: this one cannot commit it.
     assert!(matches!(world.commit(&begun).await, Err(StateError::NotFound(_))));
-    let answer = service::commit_upload(deps, &other, workspace, begun.upload_id).await.unwrap();
+    let answer = service::uploads::commit_upload(deps, &other, workspace, begun.upload_id).await.unwrap();
     assert_eq!(answer, StateUploadCommit::Quarantined);
     let unlocked = StateUploadBegin { lock_id: None, ..announce("l", 1, &body) };
-    let refused = service::begin_upload(deps, &other, workspace, &unlocked).await;
+    let refused = service::uploads::begin_upload(deps, &other, workspace, &unlocked).await;
     assert!(matches!(refused, Err(StateError::Invalid(_))), "only people write without a lock: {refused:?}");
     let plan = world.backend.executor(RunPhase::Plan).await;
-    let refused = service::begin_upload(deps, &plan, workspace, &announce("l", 1, &body)).await;
+    let refused = service::uploads::begin_upload(deps, &plan, workspace, &announce("l", 1, &body)).await;
     assert!(matches!(refused, Err(StateError::PlanMayNotWrite)));
 }
 

@@ -285,9 +285,9 @@ async fn a_runs_lock_is_only_its_own_and_is_freed_when_its_executor_has_stopped(
     let apply = backend.executor(RunPhase::Apply).await;
     let other = backend.executor(RunPhase::Apply).await;
     let info = LockInfo::parse(lock_info("run-lock").as_bytes()).unwrap();
-    service::lock(deps, &apply, workspace, &info).await.unwrap();
-    service::lock(deps, &apply, workspace, &info).await.unwrap();
-    let again = service::lock(deps, &other, workspace, &info).await;
+    service::locks::lock(deps, &apply, workspace, &info).await.unwrap();
+    service::locks::lock(deps, &apply, workspace, &info).await.unwrap();
+    let again = service::locks::lock(deps, &other, workspace, &info).await;
     assert!(matches!(again, Err(StateError::Locked { .. })), "{again:?}");
 
     // A person who read the id from a 423 is still not the run.
@@ -297,7 +297,7 @@ async fn a_runs_lock_is_only_its_own_and_is_freed_when_its_executor_has_stopped(
     assert_eq!(status, StatusCode::CONFLICT, "{body:?}");
     let force = format!("workspaces/{workspace}/state-lock");
     assert_eq!(backend.api("DELETE", &force).await.0, StatusCode::CONFLICT);
-    let forced = service::force_unlock(deps, &apply, workspace).await;
+    let forced = service::locks::force_unlock(deps, &apply, workspace).await;
     assert!(matches!(forced, Err(StateError::NotForExecutors)));
 
     let StateActor::Executor { executor_id, .. } = apply else { unreachable!() };
@@ -309,7 +309,7 @@ async fn a_runs_lock_is_only_its_own_and_is_freed_when_its_executor_has_stopped(
     // What it sends now is kept, and is not the state.
     let body = state(1, "l", "late").into();
     let write = InlineWrite { lock_id: Some("run-lock"), content_md5: None, body };
-    let late = service::write_inline(deps, &apply, workspace, &write).await;
+    let late = service::writes::write_inline(deps, &apply, workspace, &write).await;
     assert!(matches!(late, Err(StateError::Quarantined { .. })), "{late:?}");
 }
 
@@ -320,12 +320,18 @@ async fn a_plan_can_neither_write_nor_lock() {
     let plan = backend.executor(RunPhase::Plan).await;
     let info = LockInfo::parse(lock_info("l").as_bytes()).unwrap();
     let write = InlineWrite { lock_id: Some("l"), content_md5: None, body: state(1, "l", "a").into() };
-    assert!(matches!(service::lock(deps, &plan, workspace, &info).await, Err(StateError::PlanMayNotWrite)));
-    assert!(matches!(service::unlock(deps, &plan, workspace, &info).await, Err(StateError::PlanMayNotWrite)));
-    let written = service::write_inline(deps, &plan, workspace, &write).await;
+    assert!(matches!(
+        service::locks::lock(deps, &plan, workspace, &info).await,
+        Err(StateError::PlanMayNotWrite)
+    ));
+    assert!(matches!(
+        service::locks::unlock(deps, &plan, workspace, &info).await,
+        Err(StateError::PlanMayNotWrite)
+    ));
+    let written = service::writes::write_inline(deps, &plan, workspace, &write).await;
     assert!(matches!(written, Err(StateError::PlanMayNotWrite)));
     assert!(backend.quarantined().await.is_empty());
-    assert!(service::read(deps, &plan, workspace).await.is_ok());
+    assert!(service::reads::read(deps, &plan, workspace).await.is_ok());
 }
 
 #[tokio::test]

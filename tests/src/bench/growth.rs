@@ -148,7 +148,7 @@ impl History<'_> {
     }
 
     async fn sweep(&self) -> anyhow::Result<()> {
-        for report in Box::pin(sweeps::run_all(&self.deps, &NoExecutors)).await {
+        for report in Box::pin(sweeps::run_due(&self.deps, &NoExecutors, &sweeps::Pace::default())).await {
             ensure!(report.outcome.is_ok(), "{report:?}");
         }
         Ok(())

@@ -9,5 +9,5 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [plan, output] = &files[..] else {
         return Err("usage: infracost_output PLAN_JSON OUTPUT_JSON".into());
     };
-    Ok(serde_json::to_writer(std::io::stdout(), &infracost::estimate(plan, Some(0), output, b"")?)?)
+    Ok(serde_json::to_writer(std::io::stdout(), &infracost::estimate(plan, Some(0), output, b"", None)?)?)
 }

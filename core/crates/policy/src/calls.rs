@@ -25,6 +25,3 @@ pub fn verify(policy: &Policy, limits: &Limits) -> Result<Vec<TestResult>, Strin
 pub fn check(policy: &Policy, limits: &Limits) -> Result<Checked, String> {
     Engine::find(limits.clone()).and_then(|engine| engine.check(policy)).map_err(|error| error.to_string())?
 }
-
-/// Does nothing; kept for compatibility. Programs no longer need to call it.
-pub fn worker_main_if_asked() {}

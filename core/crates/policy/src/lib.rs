@@ -43,7 +43,7 @@ mod tokens;
 mod verification;
 
 pub use bundled::bundled;
-pub use calls::{check, evaluate, verify, worker_main_if_asked};
+pub use calls::{check, evaluate, verify};
 pub use detection::{Detected, detect};
 pub use engine::{Engine, EngineError};
 pub use gatekeeper::is_gatekeeper_file;

@@ -1,14 +1,10 @@
 //! What conftest may use.
 
-use std::path::PathBuf;
-
 use serde::{Deserialize, Serialize};
 
 /// The resource limits of one call to the engine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
-    /// Ignored; kept for compatibility. [`crate::Engine::new`] takes the path of conftest.
-    pub program: PathBuf,
     /// Wall-clock time for all policies together.
     pub seconds: u32,
     /// CPU time for one policy, including reading the input.
@@ -19,6 +15,6 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { program: "/proc/self/exe".into(), seconds: 300, policy_seconds: 20, memory_bytes: 1 << 30 }
+        Self { seconds: 300, policy_seconds: 20, memory_bytes: 1 << 30 }
     }
 }

@@ -35,7 +35,7 @@ pub async fn summary(
         let all = verdicts(&conn, &reached).await?.into_iter();
         only = Some(all.filter(|(_, verdict)| verdict.outcome == wanted).map(|(id, _)| id.0).collect());
     }
-    let found = service::summary_of(&conn, ctx, filter, only, page).await?;
+    let found = service::summary(&conn, ctx, filter, only, page).await?;
     // After the page, so that a row whose check has ended has the verdict of that check.
     let all = store::of(&conn, &reached).await?;
     let scanned = scanned(&conn, ctx, None).await?;

@@ -20,7 +20,7 @@ pub async fn has_due(query: &impl Query, _deps: &Deps, unit: BusinessUnitId) -> 
 
 /// Starts at most `room` due checks of one agent pool, or of the workspaces without a pool. Returns how many. The caller holds
 /// [`crate::platform::tasks::background::lock`].
-pub(crate) async fn start_due_in(
+pub async fn start_due(
     tx: &Tx<'_>,
     deps: &Deps,
     unit: BusinessUnitId,

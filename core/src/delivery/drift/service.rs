@@ -17,7 +17,7 @@ use crate::platform::tasks::background;
 use crate::targets::workspaces::DriftStatus;
 
 /// The drift totals of the workspaces that the caller can access, and a page of those among `only`.
-pub(super) async fn summary_of(
+pub(super) async fn summary(
     query: &impl Query,
     ctx: &Ctx,
     filter: super::DriftFilter,

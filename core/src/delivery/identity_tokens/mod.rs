@@ -98,7 +98,7 @@ struct Grant {
 /// A token of a run's attempt for an account that trusts the issuer, or for an audience that an admin gave the workspace.
 /// The caller never chooses the audience.
 #[plumbline_macros::boxed]
-pub async fn issue_requested(
+pub async fn issue(
     deps: &Deps,
     caller: &ExecutorCaller,
     request: &RunTokenRequest,

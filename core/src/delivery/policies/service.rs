@@ -72,11 +72,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: PolicyId) -> Result<PolicyWithSourc
 }
 
 /// The policies of the scope, newest first, each with the source of its latest version.
-pub async fn list_with_source(
-    deps: &Deps,
-    ctx: &Ctx,
-    page: PageRequest,
-) -> Result<Page<PolicyWithSource>, PolicyError> {
+pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<PolicyWithSource>, PolicyError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let rows = store::list(&conn, ctx.scope, page.cursor, page.limit + 1).await?;

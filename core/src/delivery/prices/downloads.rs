@@ -72,7 +72,7 @@ async fn fetch(
 ) -> Result<Option<PriceTable>, String> {
     let url = |path: String| Url::parse(&format!("{base}/{path}")).map_err(|error| error.to_string());
     let index =
-        web::get_within(&url(aws::index_path(offer))?, Reach::of(deps, INDEX_TIMEOUT, INDEX_BYTES_MAX)).await;
+        web::get(&url(aws::index_path(offer))?, Reach::of(deps, INDEX_TIMEOUT, INDEX_BYTES_MAX)).await;
     if !aws::lists_region(&index.map_err(|error| error.to_string())?, region)? {
         return if old.is_none() { Ok(None) } else { Err("AWS no longer lists the region".into()) };
     }

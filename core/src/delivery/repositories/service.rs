@@ -35,7 +35,7 @@ const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
 /// Sets a repository's forge, opts its workspaces in, and queues the task that registers the webhook and runs the first sync.
 /// Repeating it is safe. Wake the worker after the commit.
 #[plumbline_macros::boxed]
-pub async fn connect_view(
+pub async fn connect(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
@@ -113,37 +113,29 @@ fn opt_in_warning(mut names: Vec<String>) -> Option<String> {
 }
 
 /// One repository.
-pub async fn get(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<Repository, RepositoryError> {
+pub async fn get(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<RepositoryView, RepositoryError> {
     ctx.require(Permission::Read)?;
-    Ok(store::find(&deps.db.conn().await?, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?.shown)
+    let conn = deps.db.conn().await?;
+    let found = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?;
+    Ok(automation::view(&conn, found.shown).await?)
 }
 
 /// Repositories, newest first.
-pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Repository>, RepositoryError> {
-    ctx.require(Permission::Read)?;
-    let rows = store::list(&deps.db.conn().await?, ctx.scope.unit(), page).await?;
-    Ok(Page::from_rows(rows, page.limit, |repository| repository.id.0))
-}
-
-/// [`get`] with all settings.
-pub async fn get_view(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<RepositoryView, RepositoryError> {
-    let repository = get(deps, ctx, id).await?;
-    Ok(automation::view(&deps.db.conn().await?, repository).await?)
-}
-
-/// [`list`] with all settings.
-pub async fn list_views(
+pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
     page: PageRequest,
 ) -> Result<Page<RepositoryView>, RepositoryError> {
-    let Page { items, next_cursor } = list(deps, ctx, page).await?;
-    Ok(Page { items: automation::views(&deps.db.conn().await?, items).await?, next_cursor })
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let rows = store::list(&conn, ctx.scope.unit(), page).await?;
+    let Page { items, next_cursor } = Page::from_rows(rows, page.limit, |repository| repository.id.0);
+    Ok(Page { items: automation::views(&conn, items).await?, next_cursor })
 }
 
 /// Edits a repository. `version` is the one that the caller saw; `None` skips that check.
 #[plumbline_macros::boxed]
-pub async fn edit(
+pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
     id: RepositoryId,

@@ -43,7 +43,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceGit
 /// Changes them. Operators may only opt the workspace in or out. No grant allows that, because opting in lets everyone
 /// who can push a branch run code with the workspace's credentials.
 #[plumbline_macros::boxed]
-pub async fn edit(
+pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,

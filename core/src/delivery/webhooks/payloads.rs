@@ -43,7 +43,7 @@ const MARKER_PREFIX: &str = "<!-- plumbline:";
 
 /// What identifies the subject of a delivery when its URLs and numbers do not.
 #[cfg_attr(not(feature = "store"), expect(dead_code, reason = "only the service looks them up"))]
-pub(super) struct Identifiers {
+pub struct Identifiers {
     /// The forge's ID of the repository.
     pub forge_id: Option<i64>,
     /// The commit of a GitLab pipeline that names no merge request, such as a branch pipeline.
@@ -59,7 +59,7 @@ pub(super) fn is_noise(hint: &Hint) -> bool {
 }
 
 /// Reads a delivery whose signature has been verified.
-pub(super) fn read_with_id(delivery: &RawDelivery<'_>) -> Result<(Payload, Identifiers), MalformedPayload> {
+pub fn read(delivery: &RawDelivery<'_>) -> Result<(Payload, Identifiers), MalformedPayload> {
     let (event_headers, id_headers): (&[&str], &[&str]) = match delivery.forge {
         ForgeKind::Github | ForgeKind::None => (&["x-github-event"], &["x-github-delivery"]),
         ForgeKind::Forgejo => {

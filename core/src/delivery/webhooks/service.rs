@@ -21,7 +21,7 @@ pub async fn receive(deps: &Deps, slug: &str, delivery: &RawDelivery<'_>) -> Res
     check_slug(slug).map_err(|_| WebhookError::Unverified)?;
     let mut conn = deps.db.conn().await?;
     let (unit, github_org) = authenticate(&conn, deps, slug, delivery).await?;
-    let (mut payload, identifiers) = payloads::read_with_id(delivery)?;
+    let (mut payload, identifiers) = payloads::read(delivery)?;
     let mut target = store::find_target(&conn, unit, &payload, identifiers.forge_id).await?;
     if let (Some(target), Some(sha)) = (&target, &identifiers.pipeline_sha)
         && let Some(number) = store::find_open_pull_request(&conn, target.id, sha).await?

@@ -66,7 +66,7 @@ pub async fn current(deps: &Deps, ctx: &Ctx) -> Result<super::CurrentApiKey, Api
 
 /// Makes a key that acts for the caller.
 #[plumbline_macros::boxed]
-pub async fn create_with_access(
+pub async fn create(
     deps: &Deps,
     ctx: &Ctx,
     new: &NewApiKey,

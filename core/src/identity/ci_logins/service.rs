@@ -31,7 +31,7 @@ const PENDING_SECONDS: u64 = 2;
 
 /// Makes a rule in the caller's transaction, so that an idempotency key can commit with it.
 #[plumbline_macros::boxed]
-pub async fn create_with_access(
+pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,

@@ -66,7 +66,7 @@ async fn read<T: serde::de::DeserializeOwned>(deps: &Deps, address: &str) -> Res
     };
     let url = Url::parse(address)
         .map_err(|_| FailedAttempt::Permanent("the issuer's discovery or JWKS URL is invalid".into()))?;
-    let bytes = web::get_within(&url, Reach::of(deps, TIMEOUT, ANSWER_BYTES_MAX)).await.map_err(failed)?;
+    let bytes = web::get(&url, Reach::of(deps, TIMEOUT, ANSWER_BYTES_MAX)).await.map_err(failed)?;
     serde_json::from_slice(&bytes)
         .map_err(|_| FailedAttempt::Permanent(format!("the response from {address} cannot be parsed")))
 }

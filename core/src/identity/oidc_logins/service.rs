@@ -37,7 +37,7 @@ pub async fn claim(deps: &Deps, state: &str) -> Result<(), OidcError> {
 /// Signs a user in: finds, links or creates the account, applies its groups, and returns a one-time code. `challenge`
 /// is the SHA-256 digest of the secret that must accompany the code.
 #[plumbline_macros::boxed]
-pub async fn admit_with_challenge(
+pub async fn admit(
     deps: &Deps,
     provider: &Provider,
     state: &str,

@@ -111,7 +111,7 @@ impl FirstAdmin {
 
 /// Users, newest first: all for a superadmin, otherwise the members of the business units that the caller administers.
 /// `text` must be part of the name or email address.
-pub async fn search(
+pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
     filter: &UserFilter,

@@ -52,7 +52,7 @@ pub(super) async fn issue(
     operation: Operation,
 ) -> Result<InstanceBundle, ExecutorError> {
     let (order, cluster_id, generated) =
-        instances::tasks::begin_attempt_with_secrets(tx, &deps.keys, task, operation).await?;
+        instances::tasks::begin_attempt(tx, &deps.keys, task, operation).await?;
     let wall_clock = deps.limits.instance_wall_clock;
     let (token, lease) = trade::redeem_without_run(tx, deps, ticket, nonce, wall_clock).await?;
     let business_unit =

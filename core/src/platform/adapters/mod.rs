@@ -9,6 +9,6 @@ pub mod web;
 
 pub use directory_store::{DirectoryStore, Grant, GrantError};
 pub(crate) use git::{BareClone, Blob, EntryKind, Snapshot};
-pub use git::{Branches, FileList, Git, GitError, GitLogin};
+pub use git::{Branches, Git, GitError, GitLogin};
 pub use local_launcher::LocalLauncher;
 pub use wakers::{InProcessWaker, NoWaker};

@@ -146,7 +146,7 @@ impl std::fmt::Debug for Answer {
 }
 
 /// The document at a URL, within the limits of `reach`. Unencrypted only where private addresses are allowed.
-pub async fn get_within(url: &Url, reach: Reach) -> Result<Bytes, WebError> {
+pub async fn get(url: &Url, reach: Reach) -> Result<Bytes, WebError> {
     let host = url.host_str().unwrap_or_default();
     match ask(Question::get(url), reach).await? {
         Answer { status, body } if status.is_success() => Ok(body),

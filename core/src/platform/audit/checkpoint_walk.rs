@@ -127,11 +127,6 @@ impl CheckpointWalk {
     pub fn finish(&self) -> Option<(i64, CheckpointFault)> {
         self.unvouched.map(|sequence| (sequence, CheckpointFault::Signer))
     }
-
-    /// The heads that the newest checkpoint states.
-    pub fn into_heads(self) -> Vec<HeadView> {
-        self.heads
-    }
 }
 
 /// What the signed bytes say; `None` if they say nothing.

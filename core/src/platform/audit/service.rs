@@ -17,7 +17,7 @@ use crate::platform::teams::managers;
 pub use super::checkpoints::checkpoint;
 pub use super::export::{chains, export};
 pub(crate) use super::losses::unacknowledged_losses;
-pub use super::verification::verify_page;
+pub use super::verification::verify;
 
 /// Appends an entry to its chain. In a transaction, call it last: it locks the chain's head until the transaction ends.
 pub async fn record(query: &impl Query, entry: &Entry) -> Result<(), DbError> {

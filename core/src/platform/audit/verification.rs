@@ -30,7 +30,7 @@ const CHAIN_WORK: i64 = 10;
 
 /// Verifies the next page of the caller's scope, or the whole log if there is neither a cursor nor a limit.
 #[plumbline_macros::boxed]
-pub async fn verify_page(
+pub async fn verify(
     deps: &Deps,
     ctx: &Ctx,
     cursor: Option<&str>,

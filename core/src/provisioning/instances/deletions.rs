@@ -21,7 +21,7 @@ use crate::targets::workspaces::hidden;
 
 /// Starts to delete an instance, or retries a failed deletion now.
 #[plumbline_macros::boxed]
-pub async fn start_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
+pub async fn delete(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
     deps.db
         .transaction(async |tx| {
             let found = lock_for(tx, ctx, id, InstanceAction::Delete).await?;

@@ -28,7 +28,7 @@ pub struct Observed {
 /// Sets the health of the cluster's ready instances that have no task and no newer report. One that is not down is healthy if
 /// its release is in `checked` (`None`: all are). Stops reporting the volumes that were retained before `began_at` and are gone.
 #[plumbline_macros::boxed]
-pub async fn record_checked(
+pub async fn record(
     deps: &Deps,
     cluster_id: ClusterId,
     began_at: DateTime<Utc>,

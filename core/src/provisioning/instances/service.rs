@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 pub use super::changes::{change, preview, withdraw};
-pub use super::deletions::{cancel_deletion, force_deletion, start_deletion};
+pub use super::deletions::{cancel_deletion, delete, force_deletion};
 pub use super::holds::set_hold;
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
@@ -95,7 +95,7 @@ pub async fn order(
 }
 
 /// One instance, with its events and masked outputs.
-pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDetail, InstanceError> {
+pub async fn get(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDetail, InstanceError> {
     ctx.require(Permission::Read)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -120,7 +120,7 @@ pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDet
 }
 
 /// The instances of the scope, newest first.
-pub async fn search(
+pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
     filter: InstanceFilter<'_>,
@@ -150,7 +150,7 @@ pub async fn needing_attention(
     }
     let ctx = Ctx { scope: if ctx.is_superadmin { Scope::All } else { ctx.scope }, ..ctx.clone() };
     let filter = InstanceFilter { needs_attention: true, ..InstanceFilter::default() };
-    Ok(search(deps, &ctx, filter, PageRequest { limit, cursor: None }).await?.items)
+    Ok(list(deps, &ctx, filter, PageRequest { limit, cursor: None }).await?.items)
 }
 
 /// What one needs to get in, in the clear. Every look is recorded.
@@ -191,7 +191,7 @@ pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInst
 
 /// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
 #[plumbline_macros::boxed]
-pub async fn reinstall(
+pub async fn retry(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,

@@ -115,7 +115,7 @@ pub(super) async fn lock(
 
 /// Begins an executor's attempt, unless the instance's status has changed. Returns the order, its cluster, and the instance's
 /// generated secrets, which the executor must mask.
-pub async fn begin_attempt_with_secrets(
+pub async fn begin_attempt(
     tx: &Tx<'_>,
     keys: &Keyring,
     task: &ClaimedTask,

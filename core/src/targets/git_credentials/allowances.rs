@@ -78,8 +78,7 @@ pub(crate) async fn replace_app_keys(deps: &Deps, source: &mut Source) -> Result
         .map(|own| own.path_prefix.clone());
     for mut credential in std::mem::take(&mut source.credentials) {
         if let GitSecret::GithubApp(app) = &credential.secret {
-            let minted =
-                app_tokens::mint_within(app, deps.allow_private_addresses, &deps.private_networks).await;
+            let minted = app_tokens::mint(app, deps.allow_private_addresses, &deps.private_networks).await;
             match minted {
                 Ok(token) => credential.secret = login(token),
                 Err(error) if own_prefix.as_ref() == Some(&credential.path_prefix) => return Err(error),

@@ -146,7 +146,7 @@ async fn create_api_key(
         request;
     let rights = KeyRights { manages_access, reads_setup, reads_audit };
     let new = NewApiKey { name, capability, workspace_ids, expires_at };
-    let minted = api_keys::service::create_with_access(&deps, &ctx, &new, rights).await?;
+    let minted = api_keys::service::create(&deps, &ctx, &new, rights).await?;
     Ok(created(IssuedKey::new(minted, rights)))
 }
 

@@ -93,7 +93,7 @@ async fn verify_audit_log(
     Caller(ctx): Caller,
     Query(query): Query<VerifyQuery>,
 ) -> Result<Json<VerificationPage>, Problem> {
-    Ok(Json(audit::service::verify_page(&deps, &ctx, query.cursor.as_deref(), query.limit).await?))
+    Ok(Json(audit::service::verify(&deps, &ctx, query.cursor.as_deref(), query.limit).await?))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]

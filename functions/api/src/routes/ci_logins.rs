@@ -155,7 +155,7 @@ async fn create_trust_rule(
         let rights = KeyRights { manages_access, reads_setup, reads_audit };
         let new =
             NewTrustRule { name, issuer, audience, subject, claims, capability, workspace_ids, key_minutes };
-        let record = ci_logins::service::create_with_access(tx, &deps, &ctx, &new, rights).await?;
+        let record = ci_logins::service::create(tx, &deps, &ctx, &new, rights).await?;
         let rule = ShownRule::new(record, rights);
         let notices = rule.warnings.clone();
         Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", rule.record.id), warned(rule, notices)))

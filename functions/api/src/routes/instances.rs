@@ -78,7 +78,7 @@ async fn list_instances(
         name: query.name.as_deref(),
         needs_attention: query.attention.unwrap_or_default(),
     };
-    Ok(Json(service::search(&deps, &ctx, filter, page).await?))
+    Ok(Json(service::list(&deps, &ctx, filter, page).await?))
 }
 
 /// Order a service instance. Provisioning takes several minutes; the status then becomes `ready`.
@@ -108,7 +108,7 @@ async fn get_instance(
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
 ) -> Result<Json<NamedDetail>, Problem> {
-    Ok(Json(service::describe(&deps, &ctx, id).await?))
+    Ok(Json(service::get(&deps, &ctx, id).await?))
 }
 
 /// Change an instance's settings. A new size or new inputs start an upgrade immediately.
@@ -142,7 +142,7 @@ async fn delete_instance(
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
 ) -> Result<(StatusCode, Json<NamedInstance>), Problem> {
-    let instance = service::start_deletion(&deps, &ctx, id).await?;
+    let instance = service::delete(&deps, &ctx, id).await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok((StatusCode::ACCEPTED, Json(instance)))
 }
@@ -291,7 +291,7 @@ async fn retry_instance(
         .accept_data_loss
         .unwrap_or_else(|| headers.get(USER_AGENT).is_some_and(|agent| agent == "plumb/0.3.0"));
     once.answer_and_wake(&deps, &ctx, async |tx, ()| {
-        let instance = service::reinstall(tx, &deps, &ctx, id, accepts_loss).await?;
+        let instance = service::retry(tx, &deps, &ctx, id, accepts_loss).await?;
         Ok(Created::later(format!("/api/v1/instances/{}", id), instance))
     })
     .await

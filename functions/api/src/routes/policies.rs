@@ -50,7 +50,7 @@ async fn list_policies(
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<PolicyView>>, Problem> {
-    let page = service::list_with_source(&deps, &ctx, query.page(&deps)).await?;
+    let page = service::list(&deps, &ctx, query.page(&deps)).await?;
     let units: HashSet<_> = page.items.iter().map(|found| found.policy.business_unit_id).collect();
     let conn = deps.db.conn().await?;
     let mut modes = HashMap::new();

@@ -48,7 +48,7 @@ async fn list_repositories(
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<RepositoryView>>, Problem> {
-    Ok(Json(repositories::service::list_views(&deps, &ctx, query.page(&deps)).await?))
+    Ok(Json(repositories::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Connect a repository. Opts its workspaces in, and queues a task that registers the webhook and runs the first sync.
@@ -60,7 +60,7 @@ async fn connect_repository(
     once: Once<ConnectRepository>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
-        let connected = repositories::service::connect_view(tx, &deps, &ctx, &request).await?;
+        let connected = repositories::service::connect(tx, &deps, &ctx, &request).await?;
         let location = format!("/api/v1/repositories/{}", connected.repository.repository.id);
         let notices = connected.warnings.clone();
         Ok(Created::at(location, warned(connected, notices)))
@@ -76,7 +76,7 @@ async fn get_repository(
     Caller(ctx): Caller,
     Path(id): Path<RepositoryId>,
 ) -> Result<Response, Problem> {
-    respond(&repositories::service::get_view(&deps, &ctx, id).await?)
+    respond(&repositories::service::get(&deps, &ctx, id).await?)
 }
 
 /// Update a repository. Omitted fields are unchanged.
@@ -90,7 +90,7 @@ async fn update_repository(
     Body(change): Body<RepositoryEdit>,
 ) -> Result<Response, Problem> {
     let RepositoryEdit { allow_forks, show_diffs, required_checks_only, .. } = change;
-    let view = repositories::service::edit(&deps, &ctx, id, seen.version, change).await?;
+    let view = repositories::service::update(&deps, &ctx, id, seen.version, change).await?;
     let warnings = Written { allow_forks, show_diffs, required_checks_only }.warnings();
     etag::respond(&HeaderMap::new(), &warned(&view, warnings), Some(view.repository.version))
 }
@@ -157,7 +157,7 @@ async fn update_workspace_git(
     Path(id): Path<WorkspaceId>,
     Body(change): Body<WorkspaceGitChange>,
 ) -> Result<Json<Warned<WorkspaceGit>>, Problem> {
-    let (settings, notices) = repositories::settings::edit(&deps, &ctx, id, change).await?;
+    let (settings, notices) = repositories::settings::update(&deps, &ctx, id, change).await?;
     Ok(Json(warned(settings, notices)))
 }
 

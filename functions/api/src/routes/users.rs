@@ -75,7 +75,7 @@ async fn list_users(
     let filter = UserFilter { email: query.email, business_unit_id: query.business_unit_id };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let Page { items, next_cursor } =
-        users::service::search(&deps, &ctx, &filter, query.q.as_deref(), page).await?;
+        users::service::list(&deps, &ctx, &filter, query.q.as_deref(), page).await?;
     Ok(Json(Page { items: sign_ons::with_suspensions(&deps, items).await?, next_cursor }))
 }
 

@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::runs::variables::{RunVariables, list_with_copies};
+use plumbline_core::delivery::runs::variables::{RunVariables, list as list_of_run};
 use plumbline_core::formats::ids::{RunId, VariableId, WorkspaceId};
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::Page;
@@ -228,5 +228,5 @@ async fn list_run_variables(
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
 ) -> Result<Json<RunVariables>, Problem> {
-    Ok(Json(list_with_copies(&deps, &ctx, id).await?))
+    Ok(Json(list_of_run(&deps, &ctx, id).await?))
 }

@@ -264,7 +264,7 @@ fn dry_run<'a>(
             }
             "drift_repair_rules" => _ = repairs::admin::create(tx, deps, ctx, &decode(body)?).await?,
             "inventory_ignore_rules" => _ = ignore_rules::create(tx, deps, ctx, &decode(body)?).await?,
-            "repositories" => _ = repositories::service::connect_view(tx, deps, ctx, &decode(body)?).await?,
+            "repositories" => _ = repositories::service::connect(tx, deps, ctx, &decode(body)?).await?,
             "instances" => _ = instances::service::order(tx, deps, ctx, decode(body)?).await?,
             _ => {}
         }

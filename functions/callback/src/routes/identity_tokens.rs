@@ -22,7 +22,7 @@ pub(crate) async fn issue(
         let (status, detail) = (StatusCode::UNPROCESSABLE_ENTITY, "`for` or `variable` is required.");
         return Err(Problem::new(status, "invalid-field", "Invalid field value", detail).with("field", "for"));
     }
-    Ok(Json(identity_tokens::issue_requested(&deps, &caller, &request).await?))
+    Ok(Json(identity_tokens::issue(&deps, &caller, &request).await?))
 }
 
 pub(crate) async fn issue_for_instance(

@@ -76,7 +76,7 @@ async fn keys_of_a_kms_sign_one_after_the_other_and_nothing_secret_is_stored() {
 async fn issue(world: &WorkspaceFixture, executor: &FakeExecutor<'_>) -> Result<(), IssuerError> {
     let deps = world.plane.as_function(Function::Callback);
     let caller = executors::service::authenticate(&deps, &executor.bundle.token).await.unwrap();
-    plumbline_core::delivery::identity_tokens::issue(&deps, &caller, TokenFor::Aws).await.map(drop)
+    plumbline_core::delivery::identity_tokens::issue(&deps, &caller, &TokenFor::Aws.into()).await.map(drop)
 }
 
 #[tokio::test]

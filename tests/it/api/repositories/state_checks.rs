@@ -6,7 +6,6 @@ use http::{Method, StatusCode};
 use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::formats::protocol::extras::ExtendedBundle;
 use plumbline_core::formats::protocol::state_checks::StateReport;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
@@ -16,6 +15,7 @@ use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, 
 use plumbline_test_support::fake_agent::FakeAgent;
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
@@ -95,9 +95,7 @@ impl Discovered {
     async fn sweep_after(&mut self, minutes: u64) -> i64 {
         let plane = &self.world.plane;
         plane.advance(Duration::from_mins(minutes)).await;
-        let reports =
-            Box::pin(sweeps::run_all(&plane.as_function(Function::Reconciler), &FakeLauncher::default()))
-                .await;
+        let reports = run_sweeps(&plane.as_function(Function::Reconciler), &FakeLauncher::default()).await;
         assert!(reports.iter().all(|report| report.outcome.is_ok()), "{reports:?}");
         self.world.token = plane.user(Role::Admin).await;
         plane

@@ -6,7 +6,6 @@ use http::{Method, StatusCode};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::formats::uploads::ARCHIVE_BYTES_MAX;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
 use plumbline_test_support::api::auto_apply::auto_apply_rule;
@@ -14,6 +13,7 @@ use plumbline_test_support::api::pools::{assign_pool, redeem, update_pool};
 use plumbline_test_support::api::runs::uploads::{archive, key_in, send};
 use plumbline_test_support::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce};
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
@@ -211,7 +211,7 @@ async fn a_workspace_without_a_repository_keeps_checks_and_destroys_its_last_app
 
     world.plane.advance(Duration::from_secs(8 * 24 * 3600)).await;
     let reconciler = world.plane.as_function(Function::Reconciler);
-    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
     world.token = world.plane.user(Role::Admin).await;
 
     let report = reports.iter().find(|report| report.name == "source_uploads.retention").unwrap();
@@ -244,7 +244,7 @@ async fn the_run_variables_of_an_applied_upload_are_kept_and_reused_with_it() {
 
     world.plane.advance(Duration::from_secs(8 * 24 * 3600)).await;
     let reconciler = world.plane.as_function(Function::Reconciler);
-    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
     assert!(reports.iter().any(|report| report.name == "runs.retention" && report.outcome.is_ok()));
     world.token = world.plane.user(Role::Admin).await;
 

@@ -124,7 +124,7 @@ async fn a_lock_belongs_to_one_key_and_excludes_every_other_writer() {
 
     let (run, info) = (backend.executor(RunPhase::Apply).await, lock_info("run"));
     let info = LockInfo::parse(info.as_bytes()).unwrap();
-    service::lock(&backend.plane.deps, &run, backend.workspace, &info).await.unwrap();
+    service::locks::lock(&backend.plane.deps, &run, backend.workspace, &info).await.unwrap();
     assert_eq!(admin.act("unlock").await.2["errors"][0]["title"], "The workspace is locked by Run");
     assert_eq!(refusal(&admin.act("force-unlock").await), (423, "holder-may-live"));
 }

@@ -6,10 +6,11 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use plumbline_core::Deps;
 use plumbline_core::orchestration::executors;
-use plumbline_core::orchestration::sweeps::{self, SweepReport};
+use plumbline_core::orchestration::sweeps::SweepReport;
 use plumbline_core::platform::db::{Query as _, invocation};
 use plumbline_runtime::Function;
 use plumbline_test_support::polling::poll;
+use plumbline_test_support::queue::run_sweeps;
 use tokio::task::JoinHandle;
 
 use super::executors::Executors;
@@ -187,7 +188,7 @@ impl StateFaultFixture {
     /// While clients meet a planted defect only those that end executors: the others would tidy up.
     async fn sweeps(&self, reconciler: &Deps) -> Vec<SweepReport> {
         if self.planted.is_none() || self.chronicle.is_over() {
-            return sweeps::run_all(reconciler, &self.platform).await;
+            return run_sweeps(reconciler, &self.platform).await;
         }
         let fates = executors::liveness::refresh_fates(reconciler, &self.platform).await;
         plumbline_core::orchestration::leases::judge_silent(reconciler).await.unwrap();

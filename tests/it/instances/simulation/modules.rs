@@ -150,6 +150,6 @@ impl Simulation<'_> {
             .await
             .unwrap()
             .get(0);
-        deps.db.transaction(async |tx| checks::start_due(tx, &deps, unit, 10).await).await.unwrap();
+        deps.db.transaction(async |tx| checks::start_due(tx, &deps, unit, None, 10).await).await.unwrap();
     }
 }

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use http::{Method, StatusCode};
 use plumbline_core::formats::notices::Notice;
-use plumbline_core::orchestration::sweeps;
 use plumbline_runtime::Function;
 use plumbline_test_support::executors::{FakeExecutor, external_report};
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
@@ -181,7 +181,7 @@ async fn one_run_tries_the_version_before_the_others_fill_the_background_slots()
     assert_eq!(world.live_tasks("run_plan").await, 1);
 
     world.plane.advance(Duration::from_secs(91 * 24 * 60 * 60)).await;
-    Box::pin(sweeps::run_all(&world.plane.as_function(Function::Reconciler), &FakeLauncher::default())).await;
+    run_sweeps(&world.plane.as_function(Function::Reconciler), &FakeLauncher::default()).await;
     world.run_sql("DO $$ BEGIN ASSERT NOT EXISTS (SELECT FROM rehearsal_workspaces); END $$").await;
 }
 

@@ -7,6 +7,7 @@ use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
 use plumbline_test_support::plane::slug;
 use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::queue::run_sweeps;
 use plumbline_test_support::store::state_client::state;
 use serde_json::json;
 
@@ -75,7 +76,7 @@ async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
     let reconciler = world.backend.plane.as_function(Function::Reconciler);
     // In the third pass, the failures wait for their retry.
     for _ in 0..3 {
-        let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+        let reports = run_sweeps(&reconciler, &FakeLauncher::default()).await;
         assert!(reports.iter().all(|report| report.outcome.is_ok()), "{reports:?}");
         assert_eq!(sweeps::count_failures(&reconciler).await.unwrap(), 0, "operators are not alerted");
         assert!(world.backend.plane.count("SELECT count(*) FROM sweep_failures").await > 0);

@@ -33,7 +33,7 @@ impl<'a> Apply<'a> {
     async fn begin(world: &'a StateStoreFixture) -> Self {
         let actor = world.backend.executor(RunPhase::Apply).await;
         let apply = Self { world, actor, deps: world.backend.plane.as_function(Function::Callback) };
-        service::lock(&apply.deps, &apply.actor, world.backend.workspace, &lock()).await.unwrap();
+        service::locks::lock(&apply.deps, &apply.actor, world.backend.workspace, &lock()).await.unwrap();
         apply
     }
 
@@ -44,13 +44,14 @@ impl<'a> Apply<'a> {
     /// A body whose bytes have come.
     async fn arrived(&self, serial: i64, body: &str) -> StateUploadAnswer {
         let begin = announce(serial, body);
-        let begun = service::begin_upload(&self.deps, &self.actor, self.workspace(), &begin).await.unwrap();
+        let begun =
+            service::uploads::begin_upload(&self.deps, &self.actor, self.workspace(), &begin).await.unwrap();
         upload(&begun.request, body).await;
         begun
     }
 
     async fn commit(&self, upload: &StateUploadAnswer) -> Result<StateUploadCommit, StateError> {
-        service::commit_upload(&self.deps, &self.actor, self.workspace(), upload.upload_id).await
+        service::uploads::commit_upload(&self.deps, &self.actor, self.workspace(), upload.upload_id).await
     }
 
     /// Begins a commit and lets it come to where its copy is made and no row names it yet. Then `meanwhile` happens, and
@@ -82,7 +83,7 @@ impl<'a> Apply<'a> {
     }
 
     async fn unlock(&self) -> Result<(), StateError> {
-        service::unlock(&self.deps, &self.actor, self.workspace(), &lock()).await
+        service::locks::unlock(&self.deps, &self.actor, self.workspace(), &lock()).await
     }
 }
 

@@ -235,7 +235,7 @@ impl CatalogFixture {
     pub async fn observe(&self, began_at: DateTime<Utc>, observed: &Observed) {
         let conn = self.plane.db().conn().await.unwrap();
         let cluster: ClusterId = conn.query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0);
-        observations::record(&self.plane.as_function(Function::Outbound), cluster, began_at, observed)
+        observations::record(&self.plane.as_function(Function::Outbound), cluster, began_at, observed, None)
             .await
             .unwrap();
     }

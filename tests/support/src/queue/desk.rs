@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use plumbline_core::formats::ids::{BusinessUnitId, IdSource, TaskId, WorkspaceId};
 use plumbline_core::orchestration::executors;
-use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::{Db, DbError, Query};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::Launcher;
@@ -139,7 +138,7 @@ impl TestPlane {
 
     /// Every sweep.
     pub async fn sweep(&self, launcher: &dyn Launcher) {
-        for report in sweeps::run_all(&self.as_function(Function::Reconciler), launcher).await {
+        for report in super::run_sweeps(&self.as_function(Function::Reconciler), launcher).await {
             assert!(report.outcome.is_ok(), "{report:?}");
         }
     }

@@ -117,17 +117,8 @@ struct ComponentJson {
 
 /// Reads how a call of Infracost ended. `exit_code` is `None` if a signal ended it. The plan says which resources there
 /// are; the answer says what they cost.
+/// The catalog's `free` types also apply to resources that Infracost does not know.
 pub fn estimate(
-    plan: &[u8],
-    exit_code: Option<i32>,
-    stdout: &[u8],
-    stderr: &[u8],
-) -> Result<CostReport, CostError> {
-    estimate_with_catalogue(plan, exit_code, stdout, stderr, None)
-}
-
-/// [`estimate`], where the catalog's `free` types also apply to resources that Infracost does not know.
-pub fn estimate_with_catalogue(
     plan: &[u8],
     exit_code: Option<i32>,
     stdout: &[u8],

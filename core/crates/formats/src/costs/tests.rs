@@ -214,7 +214,7 @@ fn answer() -> Value {
 }
 
 fn ask_infracost(answer: &Value) -> Result<CostReport, CostError> {
-    infracost::estimate(PLAN, Some(0), answer.to_string().as_bytes(), b"")
+    infracost::estimate(PLAN, Some(0), answer.to_string().as_bytes(), b"", None)
 }
 
 #[test]
@@ -254,8 +254,7 @@ fn free_types_that_the_price_source_does_not_know_do_not_block() {
         });
         let blocks = |report: &CostReport| !findings(report, &settings(Some(0)), true).is_empty();
         let with = |catalogue: Option<&Catalogue>| {
-            infracost::estimate_with_catalogue(&plan, Some(0), answer.as_bytes(), b"", catalogue)
-                .expect("a report")
+            infracost::estimate(&plan, Some(0), answer.as_bytes(), b"", catalogue).expect("a report")
         };
         assert_eq!(blocks(&with(None)), !is_built_in, "{kind}");
         assert!(!blocks(&with(Some(&listing))), "{kind}");
@@ -265,12 +264,12 @@ fn free_types_that_the_price_source_does_not_know_do_not_block() {
 
 #[test]
 fn a_call_of_infracost_that_failed_is_an_error_and_never_free() {
-    let said = infracost::estimate(PLAN, Some(1), b"", b"Error: Invalid API Key\n");
+    let said = infracost::estimate(PLAN, Some(1), b"", b"Error: Invalid API Key\n", None);
     assert_eq!(
         said.expect_err("no report").to_string(),
         "the Infracost estimate failed: exit code 1: Error: Invalid API Key"
     );
-    assert!(infracost::estimate(PLAN, None, answer().to_string().as_bytes(), b"").is_err());
+    assert!(infracost::estimate(PLAN, None, answer().to_string().as_bytes(), b"", None).is_err());
 
     // It leaves out a project that it cannot read, with costs of 0 and exit code 0.
     let mut left_out = answer();

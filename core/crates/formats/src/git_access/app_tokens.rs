@@ -57,14 +57,8 @@ pub enum AppTokenError {
     Unavailable(String),
 }
 
-/// Makes a token that may read the installation's repositories.
-#[deprecated(note = "use `mint_within`")]
-pub async fn mint(app: &AppKey, allow_private: bool) -> Result<InstallationToken, AppTokenError> {
-    mint_within(app, allow_private, &PrivateNetworks::default()).await
-}
-
-/// Like [`mint`], but the API may also be in one of `networks` if it uses HTTPS.
-pub async fn mint_within(
+/// Creates a token that may read the installation's repositories. The API may be in one of `networks` if it uses HTTPS.
+pub async fn mint(
     app: &AppKey,
     allow_private: bool,
     networks: &PrivateNetworks,
@@ -94,7 +88,7 @@ pub async fn mint_within(
     read(answer, host).await
 }
 
-/// Like [`mint_within`], but reuses this process's token while it has at least ten minutes left.
+/// Like [`mint`], but reuses this process's token while it has at least ten minutes left.
 pub async fn reuse_or_mint(
     app: &AppKey,
     allow_private: bool,
@@ -105,7 +99,7 @@ pub async fn reuse_or_mint(
     if let Some(cached) = installation.find(SCOPE) {
         return Ok(cached.token);
     }
-    let token = mint_within(app, allow_private, networks).await?;
+    let token = mint(app, allow_private, networks).await?;
     Ok(installation.keep(SCOPE, token.0).token)
 }
 

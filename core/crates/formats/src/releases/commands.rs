@@ -113,21 +113,9 @@ impl Helm {
         line(&["pull"], options, [chart])
     }
 
-    /// What a chart says of itself.
-    #[deprecated(note = "Plumbline does not run `helm show chart`")]
-    pub fn show_chart(&self, chart: &str) -> Vec<String> {
-        line(&["show", "chart"], [], [chart])
-    }
-
     /// Checks a chart.
     pub fn lint(&self, release: &ReleaseName, files: &[String], chart: &str) -> Vec<String> {
         line(&["lint"], [namespace(release)].into_iter().chain(values(files)), [chart])
-    }
-
-    /// The definitions that a chart brings along.
-    #[deprecated(note = "Plumbline does not run `helm show crds`")]
-    pub fn show_definitions(&self, chart: &str) -> Vec<String> {
-        line(&["show", "crds"], [], [chart])
     }
 
     /// Renders a chart as the cluster would get it. Reads from the cluster, changes nothing.
@@ -166,26 +154,14 @@ impl Helm {
         line(&["template"], [namespace(release)].into_iter().chain(values(files)), [&release.name, chart])
     }
 
-    /// Installs or upgrades. Values of earlier revisions are never reused: they are not in what was reviewed.
-    pub fn upgrade(
-        &self,
-        release: &ReleaseName,
-        files: &[String],
-        patience: Patience,
-        chart: &str,
-    ) -> Vec<String> {
-        let options = UpgradeOptions { description: None, creates_namespace: true, rolls_back: true };
-        self.upgrade_with(release, files, patience, options, chart)
-    }
-
     /// Prints the release that [`Self::upgrade`] would install, as JSON. Reads from the cluster, changes nothing.
     pub fn dry_run(&self, release: &ReleaseName, files: &[String], chart: &str) -> Vec<String> {
         let words = ["upgrade", "--install", "--reset-values", "--dry-run=server", "--output=json"];
         line(&words, [namespace(release)].into_iter().chain(values(files)), [&release.name, chart])
     }
 
-    /// [`Self::upgrade`] with options.
-    pub fn upgrade_with(
+    /// Installs or upgrades. Values of earlier revisions are never reused: they are not in what was reviewed.
+    pub fn upgrade(
         &self,
         release: &ReleaseName,
         files: &[String],

@@ -62,11 +62,6 @@ impl Expectation {
             .collect()
     }
 
-    /// What a plan made right before the apply changes beyond the approved one, ignoring no field.
-    pub fn unplanned_changes(&self, later: &ReleasePlan) -> Vec<String> {
-        self.unplanned_reverts(later, None, &[], &[]).into_iter().map(|(_, text)| text).collect()
-    }
-
     /// The changes in the cluster that a later plan reverts and the approved one did not show, each with its object.
     /// `rendered` is the later plan's manifest. `autoscalers` are live objects; those of other kinds are skipped.
     pub fn unplanned_reverts<'a>(

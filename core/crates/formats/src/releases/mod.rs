@@ -60,8 +60,6 @@ pub use objects::{Object, ObjectKey, Part, top_level_entry};
 pub use output::without_secret_data;
 pub use patch::{PatchType, helm_3_fields, patch};
 pub use plan::{NOT_INSTALLED, unmasked_document};
-#[allow(deprecated)]
-pub use plan::{plan_uninstall, plan_upgrade};
 pub use policy_secrets::add_secret_values;
 pub use rules::{check_namespace, parse_timeout};
 pub use secrets::{InvalidSecret, likely_secrets};

@@ -134,11 +134,6 @@ impl Fact {
         let text = Some("stays in the cluster with its data".to_owned());
         Self { name: format!("{KEPT}{key}"), before: text.clone(), after: text }
     }
-
-    /// The claim, if this says that one outlives its StatefulSet.
-    pub fn as_kept_claim(&self) -> Option<&str> {
-        self.name.strip_prefix(KEPT)
-    }
 }
 
 /// Everything that a reviewer and a policy need to know.

@@ -30,22 +30,6 @@ const COUNTERS: [&str; 3] = [
 /// How an object is written into a plan, given its key, its body and its earlier body.
 type Show = fn(&ObjectKey, &Value, Option<&Value>) -> Value;
 
-/// An estimate of what `helm upgrade --install` would do, without dry runs. [`Evidence::plan`] is exact.
-#[deprecated(note = "use `Evidence::plan` with the wanted release")]
-pub fn plan_upgrade(
-    release: &ReleaseName,
-    wanted: WantedRelease<'_>,
-    live: LiveRelease<'_>,
-) -> Result<ReleasePlan, Conflicts> {
-    Evidence::default().plan(release, Some(wanted), live)
-}
-
-/// What `helm uninstall` would do. Nothing, if nothing is installed.
-#[deprecated(note = "use `Evidence::plan` without a wanted release")]
-pub fn plan_uninstall(release: &ReleaseName, live: LiveRelease<'_>) -> ReleasePlan {
-    Planner::new(release, None, live, &Evidence::default(), masked).uninstall()
-}
-
 /// [`Evidence::unmasked_document`] without dry runs.
 pub fn unmasked_document(
     release: &ReleaseName,

@@ -63,17 +63,6 @@ pub struct Branches {
     pub branches: Vec<String>,
 }
 
-/// The files of one commit.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FileList {
-    /// The branch or tag.
-    pub reference: String,
-    /// The commit.
-    pub commit_sha: String,
-    /// Paths in Git's order. Names that are not UTF-8 are left out.
-    pub paths: Vec<String>,
-}
-
 /// The real `git`, within the limits of this process.
 #[derive(Clone, Debug)]
 pub struct Git<'a> {

@@ -89,7 +89,14 @@ fn helm_3_and_4_are_told_the_same_in_their_own_words() {
     let settings = check("{release_name: web, values: [a.yaml], timeout: 90s}").unwrap();
     let upgrade = |version: &str| {
         let helm = Helm::of(&version.parse().unwrap()).unwrap();
-        helm.upgrade(&settings.release, &settings.values, settings.patience, "chart.tgz").join(" ")
+        helm.upgrade(
+            &settings.release,
+            &settings.values,
+            settings.patience,
+            crate::releases::UpgradeOptions { description: None, creates_namespace: true, rolls_back: true },
+            "chart.tgz",
+        )
+        .join(" ")
     };
     let (three, four) = (upgrade("3.19.0"), upgrade("4.2.0"));
     assert!(three.contains(" --atomic ") && !three.contains("--server-side"), "{three}");

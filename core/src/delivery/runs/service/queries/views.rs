@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::actions;
 use crate::Deps;
-use crate::delivery::approval_rules::{RuleStanding, RuleState, Vote};
+use crate::delivery::approval_rules::{RuleStanding, Vote};
 use crate::delivery::runs::service::decision::approvals;
 use crate::delivery::runs::service::records::reading;
 use crate::delivery::runs::{Run, RunError, RunView, store};
@@ -13,16 +13,6 @@ use crate::formats::ids::{RunId, UserId};
 use crate::formats::runs::RunSelection;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::Query;
-
-/// Approval status of a plan.
-#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
-#[schema(as = ApprovalsViewRecord)]
-pub struct ApprovalsView {
-    /// Approvals given so far.
-    pub approvals: Vec<VoteView>,
-    /// Approval rules that apply to the plan. If empty, one approval from any user with permission is enough.
-    pub rules: Vec<RuleState>,
-}
 
 /// Approval status of a plan. While the plan can be approved, votes are counted against the current rules, teams, roles and
 /// grants.

@@ -38,10 +38,10 @@ pub struct RunVariables {
     copies: Vec<String>,
 }
 
-/// [`list`], with the artifacts that still hold values that have expired.
+/// The variables of a run, with the artifacts that still hold values that have expired.
 #[plumbline_macros::boxed]
-pub async fn list_with_copies(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunVariables, RunError> {
-    let variables = list(deps, ctx, id).await?;
+pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunVariables, RunError> {
+    let variables = effective(deps, ctx, id).await?;
     let mut copies = Vec::new();
     if variables.removed_at.is_some() {
         let conn = deps.db.conn().await?;
@@ -56,7 +56,7 @@ pub async fn list_with_copies(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunVa
 
 /// The variables of a run, without secret values: where each comes from, and what it won over. Before the run has begun
 /// these are its own.
-pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<EffectiveVariables, RunError> {
+async fn effective(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<EffectiveVariables, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
