@@ -39,8 +39,7 @@ pub(crate) async fn serve(
         return Ok(());
     }
     let request = ReaderBackends { backends: Vec::from_iter(backends) };
-    let adopted: AdoptedOutputs =
-        session.callback.post_if_served("adopted-outputs", &request).await?.unwrap_or_default();
+    let adopted: AdoptedOutputs = session.callback.post("adopted-outputs", &request).await?;
     if adopted.items.is_empty() {
         return Ok(());
     }

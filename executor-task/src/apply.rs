@@ -94,7 +94,7 @@ async fn report_unsaved(session: &Session, delivery: &Delivery) -> ! {
         let waiting = delivery.oldest_unsettled();
         tokio::time::sleep(UNSAVED_INTERVAL).await;
         if waiting.is_some() && delivery.oldest_unsettled() == waiting {
-            let _ = session.callback.direct().tell_if_served(Method::POST, "apply/unsaved", &()).await;
+            let _ = session.callback.direct().tell(Method::POST, "apply/unsaved", &()).await;
         }
     }
 }
@@ -215,7 +215,7 @@ async fn apply(
     (left.touched, summary) = reader.facts();
     // Also when the child was lost: what it has written must arrive.
     let delivered = proxy.close().await;
-    let is_in_place = match session.extras.external {
+    let is_in_place = match session.bundle.external {
         Some(_) => {
             Box::pin(external::copy_applied(session, terraform, proxy, &tracked.outputs, &reader, log)).await
                 && (left.touched.is_empty() || external::pulled_state(session).exists())
@@ -223,7 +223,7 @@ async fn apply(
         None => proxy.was_locked(),
     };
     let is_readable = delivered.is_ok()
-        && (is_in_place || session.extras.external.is_none())
+        && (is_in_place || session.bundle.external.is_none())
         && Box::pin(crate::encryption::decrypt_state(session, terraform, proxy, log)).await.is_ok();
     Box::pin(report_end(session, reader, is_readable, log)).await;
     if told.await.is_err() {
@@ -245,7 +245,7 @@ async fn apply(
     }
     delivered.map_err(StepError::Permanent)?;
     if went_past_us {
-        return Err(StepError::Permanent(match session.extras.external {
+        return Err(StepError::Permanent(match session.bundle.external {
             Some(_) => "the apply finished, but its state could not be verified in the backend".into(),
             None => "the apply bypassed this workspace's state: the plan uses another backend".into(),
         }));

@@ -4,7 +4,7 @@
 //! installed again from the lock file. Credentials and variable files are never written inside the checkout.
 //!
 //! The plan's sensitive values, which the apply redacts, follow the end of the tar data as JSON. So they are never a file in
-//! the checkout, and executors of 0.2.0 ignore them. The checksum of a downloaded tool is the gzip comment, for the same reasons.
+//! the checkout. The checksum of a downloaded tool is the gzip comment, for the same reasons.
 
 use std::collections::BTreeSet;
 use std::fs::{File, Metadata};

@@ -7,7 +7,7 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
-use plumbline_formats::protocol::aws_profiles::RunTokenRequest;
+use plumbline_formats::protocol::IdentityTokenRequest;
 use plumbline_formats::protocol::{AwsCredentials, AwsKeys, Bundle, TokenFor};
 
 use crate::aws_sessions::{self, AwsSessions};
@@ -47,7 +47,7 @@ pub(crate) async fn start(
     let mut profiles = Vec::new();
     for aws in accounts {
         let name = aws.profile.clone().unwrap_or_default();
-        let request = RunTokenRequest { aws_profile: Some(name.clone()), ..TokenFor::Aws.into() };
+        let request = IdentityTokenRequest { aws_profile: Some(name.clone()), ..TokenFor::Aws.into() };
         let sessions = AwsSessions::start(settings, callback, aws, request).await;
         profiles.push(Profile {
             sessions: sessions

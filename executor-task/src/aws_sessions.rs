@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
-use plumbline_formats::protocol::aws_profiles::RunTokenRequest;
+use plumbline_formats::protocol::IdentityTokenRequest;
 use plumbline_formats::protocol::{AwsCredentials, AwsKeys, AwsRole, Bundle, RunPhase};
 use serde_json::json;
 
@@ -31,7 +31,7 @@ struct Inner {
     settings: Settings,
     callback: Callback,
     aws: AwsCredentials,
-    wanted: RunTokenRequest,
+    wanted: IdentityTokenRequest,
     /// A role that is assumed with the account's keys, and whose sessions replace them.
     chained: OnceLock<AwsRole>,
     /// The keys, and when they were requested. Counting from the request never overstates a session's lifetime.
@@ -65,9 +65,9 @@ impl AwsSessions {
         settings: &Settings,
         callback: &Callback,
         aws: &AwsCredentials,
-        wanted: impl Into<RunTokenRequest>,
+        wanted: impl Into<IdentityTokenRequest>,
     ) -> Result<Self, StepError> {
-        let (requested_at, wanted): (_, RunTokenRequest) = (Utc::now(), wanted.into());
+        let (requested_at, wanted): (_, IdentityTokenRequest) = (Utc::now(), wanted.into());
         let keys = credentials::keys(settings, callback, aws, wanted.clone()).await?;
         Ok(Self(Arc::new(Inner {
             settings: settings.clone(),

@@ -21,9 +21,6 @@ use crate::callback::Callback;
 use crate::error::StepError;
 use crate::logs::Log;
 
-/// For an older server. No report fits, so each goes to its own route.
-const UNBATCHED: BatchTerms = BatchTerms { bytes_max: 0, delay_ms: 500 };
-
 /// The queue. Cheap to clone. The default one, for work without a run, sends nothing.
 #[derive(Clone, Default)]
 pub(crate) struct Backlog {
@@ -42,8 +39,8 @@ enum Entry {
 
 impl Backlog {
     /// Starts the task that sends.
-    pub(crate) fn start(callback: &Callback, phase: RunPhase, terms: Option<BatchTerms>) -> Self {
-        let BatchTerms { bytes_max, delay_ms } = terms.unwrap_or(UNBATCHED);
+    pub(crate) fn start(callback: &Callback, phase: RunPhase, terms: BatchTerms) -> Self {
+        let BatchTerms { bytes_max, delay_ms } = terms;
         let (entries, received) = mpsc::unbounded_channel();
         let failure = (phase == RunPhase::Plan).then(Arc::default);
         let (batch, delay) =

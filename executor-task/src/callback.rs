@@ -7,8 +7,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use chrono::Utc;
-use plumbline_formats::protocol::capabilities::CapableTrade;
-use plumbline_formats::protocol::self_tests::Traded;
 use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
@@ -81,7 +79,10 @@ pub(crate) struct Callback {
 
 /// Trades the ticket. The nonce lives in memory only: repeating the call is the same trade, and nobody else can
 /// repeat it.
-pub(crate) async fn trade(settings: &Settings, patience: Duration) -> Result<(Callback, Traded), StepError> {
+pub(crate) async fn trade(
+    settings: &Settings,
+    patience: Duration,
+) -> Result<(Callback, Assignment), StepError> {
     let nonce = hex::encode(rand::random::<[u8; 32]>());
     let deadline = Instant::now() + patience;
     let credentials = match &settings.task_role {
@@ -103,26 +104,19 @@ pub(crate) async fn trade(settings: &Settings, patience: Duration) -> Result<(Ca
                 nonce: nonce.clone(),
                 // Signed anew at every try: AWS refuses a signature that is some minutes old.
                 identity: credentials.as_ref().map(|own| own.prove(&settings.ticket, Utc::now())),
-                can_scan_inventory: true,
             };
-            callback.request(Method::POST, "trade").json(&CapableTrade::new(request)).timeout(CALL_TIMEOUT)
+            callback.request(Method::POST, "trade").json(&request).timeout(CALL_TIMEOUT)
         })
         .await?;
-    let assignment: Traded = decode("trade", answer).await?;
+    let assignment: Assignment = decode("trade", answer).await?;
     let (token, lease) = match &assignment {
-        Traded::SelfTest(bundle) => (&bundle.token, bundle.lease),
-        Traded::Run(run) => (&run.bundle.token, run.bundle.lease),
-        // Only the extras keep a bundle from being read as the variant above, and the run must not go without them.
-        Traded::Work(Assignment::Run(_)) => {
-            return Err(StepError::Permanent(
-                "the run's settings cannot be read; upgrade the executor".into(),
-            ));
-        }
-        Traded::Work(Assignment::Instance(bundle)) => {
+        Assignment::SelfTest(bundle) => (&bundle.token, bundle.lease),
+        Assignment::Run(bundle) => (&bundle.token, bundle.lease),
+        Assignment::Instance(bundle) => {
             callback = callback.below("instance");
             (&bundle.token, bundle.lease)
         }
-        Traded::Work(Assignment::Inventory(bundle)) => {
+        Assignment::Inventory(bundle) => {
             callback = callback.below("inventory");
             (&bundle.token, bundle.lease)
         }
@@ -215,37 +209,6 @@ impl Callback {
     ) -> Result<A, StepError> {
         let answer = self.send(|| self.request(Method::POST, path).json(body).timeout(CALL_TIMEOUT)).await?;
         decode(path, answer).await
-    }
-
-    /// One JSON call to a route that older servers lack. `None` for 404.
-    pub(crate) async fn post_if_served<B: Serialize, A: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: &B,
-    ) -> Result<Option<A>, StepError> {
-        match self.send(|| self.request(Method::POST, path).json(body).timeout(CALL_TIMEOUT)).await? {
-            Err(refusal) if refusal.status == StatusCode::NOT_FOUND => Ok(None),
-            answer => decode(path, answer).await.map(Some),
-        }
-    }
-
-    /// A report to a route that older servers lack, so 404 is no error.
-    pub(crate) async fn put_if_served<B: Serialize>(&self, path: &str, body: &B) -> Result<(), StepError> {
-        self.tell_if_served(Method::PUT, path, body).await.map(drop)
-    }
-
-    /// The same with any method. Returns whether the server has the route.
-    pub(crate) async fn tell_if_served<B: Serialize>(
-        &self,
-        method: Method,
-        path: &str,
-        body: &B,
-    ) -> Result<bool, StepError> {
-        let body = &storable(body)?;
-        match self.send(|| self.request(method.clone(), path).json(body).timeout(CALL_TIMEOUT)).await? {
-            Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(path)),
-            answer => Ok(answer.is_ok()),
-        }
     }
 
     /// One JSON call whose answer says nothing.

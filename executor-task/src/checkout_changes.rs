@@ -50,7 +50,7 @@ pub(crate) async fn hide_from_git(session: &Session, log: &Log) -> Result<(), St
     let paths: Vec<OsString> =
         changed().into_iter().filter(|path| !is_downloaded(path)).map(Into::into).collect();
     // Uploaded code has no commit to differ from.
-    if paths.is_empty() || session.extras.upload.is_some() {
+    if paths.is_empty() || session.bundle.upload.is_some() {
         return Ok(());
     }
     let program = Program {

@@ -65,7 +65,7 @@ pub(crate) fn of(workspace: WorkspaceId) -> io::Result<PathBuf> {
     Ok(parent.join(workspace.to_string()))
 }
 
-/// The path of a run's checkout. A named one is beside [`of`], so that an older executor refuses its archive.
+/// The path of a run's checkout. A named one is beside [`of`].
 pub(crate) fn of_run(workspace: WorkspaceId, name: Option<&str>) -> io::Result<PathBuf> {
     let is_plain =
         |name: &&str| Path::new(name).file_name().is_some_and(|last| last == *name) && name.len() <= 255;

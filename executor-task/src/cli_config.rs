@@ -105,7 +105,7 @@ fn can_add_mirrors(session: &Session, directory: &Path) -> bool {
 
 fn hosts_beside(session: &Session, operator: &str) -> Vec<String> {
     let variables = &session.bundle.environment_variables;
-    session.extras.tfe.as_ref().map(|tfe| tfe_hosts::select(tfe, variables, operator)).unwrap_or_default()
+    session.bundle.tfe.as_ref().map(|tfe| tfe_hosts::select(tfe, variables, operator)).unwrap_or_default()
 }
 
 fn save(session: &Session, operator: &str, registries: &str) -> Result<(), StepError> {

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use chrono::Utc;
-use plumbline_formats::protocol::aws_profiles::RunTokenRequest;
+use plumbline_formats::protocol::IdentityTokenRequest;
 use plumbline_formats::protocol::{AwsCredentials, AwsKeys, AwsRole, Bundle, RunPhase, TokenFile, TokenFor};
 use plumbline_formats::variables::credentials::is_credential;
 use plumbline_state_proxy::Pauses;
@@ -234,7 +234,7 @@ impl Cloud {
     ) -> Result<(), StepError> {
         let has_profiles =
             !self.profiles.is_empty() || self.aws.as_ref().is_some_and(|aws| aws.profile.is_some());
-        let token_variables = &session.extras.token_variables;
+        let token_variables = &session.bundle.token_variables;
         if !has_profiles
             && self.cluster.is_none()
             && self.token_files.is_empty()
@@ -300,7 +300,7 @@ async fn add_identity_token(
     opened: &mut Opened,
 ) -> Result<(), StepError> {
     environment::check_token_variable(&session.bundle, name)?;
-    let request = RunTokenRequest { variable: Some(name.to_owned()), ..RunTokenRequest::default() };
+    let request = IdentityTokenRequest { variable: Some(name.to_owned()), ..IdentityTokenRequest::default() };
     if request.is_renewed() {
         opened.environment.push((name.into(), path.clone().into()));
         opened.renewals.push(keep(session, Maker::Issuer(session.callback.clone(), request), path).await?.0);
@@ -394,7 +394,7 @@ pub(crate) async fn keys(
     settings: &Settings,
     callback: &Callback,
     aws: &AwsCredentials,
-    wanted: impl Into<RunTokenRequest>,
+    wanted: impl Into<IdentityTokenRequest>,
 ) -> Result<AwsKeys, StepError> {
     let Some(role) = &aws.role else {
         return aws.keys.clone().ok_or_else(|| {

@@ -167,11 +167,11 @@ impl Cache {
         });
     }
 
-    /// `None` after any error, and from a server without a cache.
+    /// `None` after any error.
     async fn presign(&self, path: &str, body: &impl Serialize) -> Option<Presigned> {
-        let answer = timeout(SILENCE_MAX, self.callback.post_if_served::<_, UploadAnswer>(path, body)).await;
+        let answer = timeout(SILENCE_MAX, self.callback.post::<_, UploadAnswer>(path, body)).await;
         let reason = match answer {
-            Ok(Ok(answer)) => return answer.map(|answer| answer.request),
+            Ok(Ok(answer)) => return Some(answer.request),
             Ok(Err(error)) => error.to_string(),
             Err(elapsed) => elapsed.to_string(),
         };

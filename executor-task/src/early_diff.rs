@@ -37,7 +37,7 @@ pub(crate) async fn show(
     modules: &[PathBuf],
     log: &Log,
 ) -> Result<Option<EarlyActions>, StepError> {
-    if !session.extras.early_diff {
+    if !session.bundle.early_diff {
         return Ok(None);
     }
     let skip = |reason: &dyn Display| log.line(&format!("No early diff: {reason}"));
@@ -56,8 +56,8 @@ pub(crate) async fn show(
     if let Some(diff) = diff {
         // Not behind the backlog, which a timeout must not interrupt.
         let callback = session.callback.direct();
-        let send = callback.tell_if_served(Method::PUT, "plan/early-diff", &diff);
-        if !matches!(tokio::time::timeout(SEND_TIMEOUT, Box::pin(send)).await, Ok(Ok(true))) {
+        let send = callback.tell(Method::PUT, "plan/early-diff", &diff);
+        if !matches!(tokio::time::timeout(SEND_TIMEOUT, Box::pin(send)).await, Ok(Ok(()))) {
             skip(&"the server did not accept it");
         }
     }

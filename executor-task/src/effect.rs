@@ -26,7 +26,7 @@ const MODULES_DIRECTORY: &str = ".terraform/modules";
 pub(crate) async fn begin(session: &Session, log: &Log) -> Result<Option<EffectBuilder>, StepError> {
     let bundle = &session.bundle;
     // No approval carries over to or from uploaded code.
-    let (Some(settings), None) = (&bundle.effect, &session.extras.upload) else { return Ok(None) };
+    let (Some(settings), None) = (&bundle.effect, &session.bundle.upload) else { return Ok(None) };
     let fingerprint = inputs::fingerprint(session, log, &settings.inputs).await?;
     let mut effect = EffectBuilder::new(&settings.key);
     effect.add("files", fingerprint.0);
@@ -34,7 +34,7 @@ pub(crate) async fn begin(session: &Session, log: &Log) -> Result<Option<EffectB
     // A plan-only run and an apply run create the same plan.
     let is_destroy = bundle.command == RunCommand::Destroy;
     effect.add("options", json!([is_destroy, bundle.options, bundle.source.working_dir]).to_string());
-    for argument in session.extras.selection.plan_arguments() {
+    for argument in session.bundle.selection.plan_arguments() {
         effect.add("options", argument);
     }
     Ok(Some(effect))
@@ -50,10 +50,10 @@ pub(crate) fn add_terraform(
     let bundle = &session.bundle;
     effect.add("tool version", format!("{} {}", terraform.name(), terraform.version()));
     effect.add("options", json!([bundle.terraform.var_files, bundle.terraform.workspace_name]).to_string());
-    if let Some(command) = &session.extras.build_command {
+    if let Some(command) = &session.bundle.build_command {
         effect.add("build command", command);
     }
-    for (name, version) in &session.extras.programs {
+    for (name, version) in &session.bundle.programs {
         effect.add("programs", format!("{name} {version}"));
     }
     // The plan JSON omits ephemeral variables.

@@ -112,7 +112,7 @@ pub(crate) async fn decrypt_state(
     proxy: &StateProxy,
     log: &Log,
 ) -> Result<Option<PathBuf>, StepError> {
-    if session.extras.external.is_some() || terraform.encryption().is_none() {
+    if session.bundle.external.is_some() || terraform.encryption().is_none() {
         return Ok(None);
     }
     let (path, failed) =

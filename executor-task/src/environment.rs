@@ -129,7 +129,7 @@ pub(crate) fn fast_start() -> Environment {
 /// The same saving for `plan` and `show`, if the state is known to be small, memory is plentiful, and nobody has tuned Go.
 pub(crate) fn for_small_plan(session: &Session, command: &str) -> Environment {
     let is_tuned = std::env::var_os("GOGC").is_some();
-    if is_tuned || !matches!(command, "plan" | "show") || session.extras.external.is_some() {
+    if is_tuned || !matches!(command, "plan" | "show") || session.bundle.external.is_some() {
         return Vec::new();
     }
     let state_bytes = session.bundle.state.as_ref().map_or(0, |state| state.size_bytes);

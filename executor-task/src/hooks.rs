@@ -174,7 +174,7 @@ pub(crate) async fn run_commands(
     log: &Log,
 ) -> Result<(), StepError> {
     if let Some(build) = build(session, point) {
-        let cloud = match session.extras.build_credentials {
+        let cloud = match session.bundle.build_credentials {
             true => Some(session.cloud.open(session).await?),
             false => None,
         };
@@ -198,7 +198,7 @@ pub(crate) async fn run_commands(
 
 /// The workspace's build command, which precedes the hooks before the plan. Only the attempt's time limit holds for it.
 fn build(session: &Session, point: Point) -> Option<Hook> {
-    let line = session.extras.build_command.clone().filter(|_| point == Point::PrePlan)?;
+    let line = session.bundle.build_command.clone().filter(|_| point == Point::PrePlan)?;
     Some(Hook { line, timeout_seconds: SECONDS_MAX })
 }
 

@@ -81,14 +81,14 @@ impl IgnoredFiles {
                     return Err(failed(path, &error));
                 }
                 // An upload has the files of its author's checkout.
-                Err(_) if session.extras.upload.is_some() => {
+                Err(_) if session.bundle.upload.is_some() => {
                     log.line(&format!("Using the uploaded {path} instead of the workspace's"));
                 }
                 Err(_) => {
                     return Err(StepError::Permanent(format!(
                         "{path} is committed, and the workspace also stores an ignored file at that path. Remove it from \
                          Git, or run `plumb workspace file delete {} {path}`",
-                        session.workspace_argument()
+                        session.bundle.workspace_argument
                     )));
                 }
             }
@@ -109,7 +109,7 @@ impl IgnoredFiles {
     /// Finds the copies in the directories that Terragrunt has generated.
     pub(crate) fn find_copies(&self, session: &Session) -> Result<Places, StepError> {
         let (root, mut copies) = (&session.layout.repo, lock(&self.copies));
-        if self.is_empty() || session.extras.terragrunt.is_none() {
+        if self.is_empty() || session.bundle.terragrunt.is_none() {
             return Ok(Places::new());
         }
         for (place, found) in links::walk(root, &[root.join(".git")])? {

@@ -3,11 +3,9 @@
 use std::sync::Arc;
 
 use plumbline_formats::ids::{RunId, WorkspaceId};
-use plumbline_formats::protocol::extras::{InstanceGates, RunExtras};
 use plumbline_formats::protocol::{
-    Bundle, GateSettings, InstanceBundle, Operation, RunCommand, RunPhase, Source, TerraformSettings, Tool,
+    Bundle, InstanceBundle, InstanceGates, Operation, RunCommand, RunPhase, Tool,
 };
-use plumbline_formats::runs::RunOptions;
 use plumbline_formats::workspaces::WorkspaceKind;
 use reqwest::Method;
 use tracing::Instrument as _;
@@ -47,7 +45,7 @@ async fn work(
     stop: StopSignal,
 ) -> Result<(), StepError> {
     let gates = gates(callback, instance.order.operation).await?;
-    let bundle = bundle(instance, gates.settings);
+    let bundle = Bundle { gates: gates.settings, scan: gates.scan, ..bundle(instance) };
     // Every process of the user is killed after a step. That ends a `helm` that an earlier change left behind, but previews,
     // refreshes and deliveries run beside other tasks of the instance.
     let user = match instance.order.operation {
@@ -62,7 +60,6 @@ async fn work(
     let secrets = Arc::new(secrets_of(&bundle, &git_access, &cloud));
     let log = Log::kept(&layout.ours.join("helm.log"), LOG_BYTES_MAX, Arc::clone(&secrets))?;
     let callback = callback.clone();
-    let extras = RunExtras { scan: gates.scan, ..RunExtras::default() };
     let session = Session {
         secrets,
         git_access,
@@ -75,68 +72,41 @@ async fn work(
         stop,
         settings,
         bundle,
-        extras,
     };
     let result = helm::work(&session, instance, (gates.package.as_ref(), gates.is_changed), &log).await?;
-    if session.callback.tell_if_served(Method::POST, "result", &result).await? {
-        return Ok(());
-    }
-    session.callback.tell(Method::POST, "done", &result.done).await
+    session.callback.tell(Method::POST, "result", &result).await
 }
 
-/// No gate blocks a deletion or a health check, and a server up to 0.2.0 has no gates for instances.
+/// No gate blocks a deletion or a health check.
 async fn gates(callback: &Callback, operation: Operation) -> Result<InstanceGates, StepError> {
-    let settings = match operation {
-        Operation::Verify | Operation::Deprovision => None,
+    match operation {
+        Operation::Verify | Operation::Deprovision => Ok(InstanceGates::off()),
         Operation::Provision | Operation::Upgrade | Operation::Preview => {
-            callback.post_if_served("gates", &serde_json::json!({})).await?
+            callback.post("gates", &serde_json::json!({})).await
         }
-    };
-    Ok(settings.unwrap_or_else(InstanceGates::off))
+    }
 }
 
 /// What the tools of a session look at. There is no run, so it has no source and no steps.
-fn bundle(instance: &InstanceBundle, gates: GateSettings) -> Bundle {
+fn bundle(instance: &InstanceBundle) -> Bundle {
+    let id = instance.order.instance_id;
     Bundle {
-        protocol: instance.protocol,
         token: instance.token.clone(),
-        run_password: String::new(),
         executor_id: instance.executor_id,
         task_id: instance.task_id,
-        run_id: RunId(instance.order.instance_id.0),
-        workspace_id: WorkspaceId(instance.order.instance_id.0),
+        run_id: RunId(id.0),
+        workspace_id: WorkspaceId(id.0),
+        workspace_argument: id.to_string(),
         kind: WorkspaceKind::Helm,
         phase: RunPhase::Apply,
         command: RunCommand::Apply,
-        options: RunOptions::default(),
         attempt: instance.attempt,
         lease: instance.lease,
-        source: Source {
-            repo_url: String::new(),
-            branch: String::new(),
-            commit: None,
-            working_dir: ".".into(),
-            credentials: Vec::new(),
-            allow_private_addresses: false,
-            private_networks: Default::default(),
-        },
-        merge: None,
-        effect: None,
         tool: Tool { name: "helm".into(), version: None, pinned: false },
-        terraform: TerraformSettings::default(),
-        variables: Vec::new(),
-        environment_variables: Vec::new(),
-        environment: std::collections::BTreeMap::new(),
-        aws: None,
         cluster: Some(instance.cluster.clone()),
-        token_files: Vec::new(),
         secrets: instance.secrets.clone(),
-        steps: Vec::new(),
-        state: None,
-        plan: None,
-        release: None,
-        gates,
         log_bytes_max: LOG_BYTES_MAX,
         traceparent: instance.traceparent.clone(),
+        ..Bundle::default()
     }
 }

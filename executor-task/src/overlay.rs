@@ -43,7 +43,7 @@ impl Overlay {
     /// Changes the directory, unless the workspace keeps its own backend. No repository code may be running.
     pub(crate) fn add(session: &Session, tool: &str, directory: &Path) -> Result<Self, StepError> {
         let overlay = Self::default();
-        if session.extras.external.is_some() {
+        if session.bundle.external.is_some() {
             return Ok(overlay);
         }
         let failed = || StepError::machine("failed to prepare the root module");

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::is_configuration_file;
-use plumbline_formats::effects::{Effects, PlanResult};
+use plumbline_formats::effects::Effects;
 use plumbline_formats::plans::{
     EffectBuilder, Known, PlanDrift, PlanIndex, PlanUnreadable, ReadPlan, Sources, examine_plan, find_drift,
     unmet_requests,
@@ -70,7 +70,7 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
         effect::add_terraform(effect, session, &terraform, initialized.lock_file.as_deref())?;
     }
     let sources = plan_step(session, &terraform, configuration, &initialized).await?;
-    let (mut done, effects) =
+    let mut done =
         derive_step(session, gates, &terraform, (configuration, &directory), &initialized, sources, effect)
             .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
@@ -80,7 +80,7 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
     gates.cost(&plan_json).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
-    report(session, done, effects).await
+    report(session, &done).await
 }
 
 /// The steps between the clone and the scan.
@@ -91,7 +91,7 @@ pub(crate) async fn prepare<'a>(
     let (configuration, wish) =
         session.step(names::CONFIGURATION, async |log, _| configure(session, directory, log)).await?;
     let terraform = set_version(session, directory, &wish).await?;
-    let terraform = if session.extras.terragrunt.is_some() {
+    let terraform = if session.bundle.terragrunt.is_some() {
         Box::pin(crate::terragrunt::prepare(session, terraform, configuration.as_ref(), wish)).await?
     } else {
         hooks::run(session, configuration.as_ref(), Point::PrePlan, directory, &[]).await?;
@@ -119,7 +119,7 @@ pub(crate) async fn check_out(
         Ok((directory, effect?))
     };
     let state = async {
-        if session.extras.external.is_none() {
+        if session.bundle.external.is_none() {
             // The step that needs the state tries again, and reports a failure.
             let _ = Box::pin(download_pinned_state(session)).await;
         }
@@ -162,7 +162,7 @@ async fn scan_and_initialize(
     };
     let (scanned, early) = tokio::join!(Box::pin(gates.scan(terraform, started)), early);
     scanned?;
-    if gates.is_closed() && !session.extras.scan.plans_when_blocked {
+    if gates.is_closed() && !session.bundle.scan.plans_when_blocked {
         return Ok(None);
     }
     match early {
@@ -207,7 +207,7 @@ async fn derive_step(
     Initialized { lock_file, modules, .. }: &Initialized,
     sources: Sources,
     effect: Option<EffectBuilder>,
-) -> Result<(PlanDone, Effects), StepError> {
+) -> Result<PlanDone, StepError> {
     session
         .step(names::DERIVE, async |log, report| {
             if read_lock_file(terraform.directory())? != *lock_file {
@@ -215,7 +215,7 @@ async fn derive_step(
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
                 )));
             }
-            let (mut done, effects, sensitive) =
+            let (mut done, sensitive) =
                 derive(session, terraform, lock_file.as_deref(), sources, log).await?;
             Box::pin(gates.settle_scan(log, report)).await?;
             done.effect = effect.map(|effect| effect::finish_terraform(effect, session)).transpose()?;
@@ -235,20 +235,16 @@ async fn derive_step(
                 let save = Box::pin(archive::save(session, terraform.directory(), modules, &sensitive, log));
                 done.working_directory_sha256 = Some(session.ignored_files.without(session, save).await?);
             }
-            Ok((done, effects))
+            Ok(done)
         })
         .await
 }
 
-/// Ends the phase of any kind of plan. An older server takes the plan without its effects.
-pub(crate) async fn report(session: &Session, done: PlanDone, effects: Effects) -> Result<(), StepError> {
+/// Ends the phase of any kind of plan.
+pub(crate) async fn report(session: &Session, done: &PlanDone) -> Result<(), StepError> {
     // The apply needs the same user, and can start before the response arrives.
     session.reservation.release();
-    let result = PlanResult { done, effects: Some(effects) };
-    if session.callback.tell_if_served(Method::POST, "plan/result", &result).await? {
-        return Ok(());
-    }
-    session.callback.tell(Method::POST, "plan/complete", &result.done).await
+    session.callback.tell(Method::POST, "plan/result", done).await
 }
 
 /// What `init` leaves for the plan.
@@ -284,7 +280,7 @@ pub(crate) async fn initialize(
     Box::pin(external::inspect(session, terraform, &proxy, log)).await?;
     let lock_file = read_lock_file(terraform.directory())?;
     if lock_file.is_some() && configuration.is_none_or(|found| found.tool.is_none()) {
-        let path = match session.extras.external {
+        let path = match session.bundle.external {
             Some(_) => Some(external::pulled_state(session)),
             None => Box::pin(download_pinned_state(session)).await?,
         };
@@ -311,7 +307,7 @@ pub(crate) async fn serve_state(
 ) -> Result<(StateProxy, Option<Vec<u8>>), StepError> {
     prior_state::check_prepared(session, terraform, log)?;
     // What Plumbline has of an external state is only a copy.
-    let state = match session.extras.external {
+    let state = match session.bundle.external {
         Some(_) => external::check_declared(session, terraform).map(|()| None)?,
         None => download_pinned_state(session).await?,
     };
@@ -383,7 +379,7 @@ async fn set_version<'a>(
             let terraform = Terraform::choose(session, log, directory.to_owned(), wish).await?;
             Box::pin(tools::provide_programs(session, log)).await?;
             // A report pins the version, and a unit's module may require another.
-            if session.extras.terragrunt.is_none() {
+            if session.bundle.terragrunt.is_none() {
                 report.tool = Some(terraform.name());
                 report.tool_version = Some(terraform.version());
             }
@@ -453,10 +449,10 @@ pub(crate) async fn run_tool(
         RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => {}
         RunCommand::Destroy => args.push("-destroy"),
     }
-    let more = [session.bundle.options.plan_arguments(), session.extras.selection.plan_arguments()].concat();
+    let more = [session.bundle.options.plan_arguments(), session.bundle.selection.plan_arguments()].concat();
     args.extend(more.iter().map(String::as_str));
     // So that a read-only role can plan.
-    args.extend(session.extras.external.is_some().then_some("-lock=false"));
+    args.extend(session.bundle.external.is_some().then_some("-lock=false"));
     args.extend(last);
     let overlay = terraform.overlay()?;
     overlay.remove_on_request(proxy);
@@ -479,7 +475,7 @@ async fn derive(
     lock_file: Option<&[u8]>,
     sources: Sources,
     log: &Log,
-) -> Result<(PlanDone, Effects, BTreeSet<String>), StepError> {
+) -> Result<(PlanDone, BTreeSet<String>), StepError> {
     let layout = &session.layout;
     let plan = layout.given.join(PLAN_NAME);
     let copied = copy_left_by_child(&layout.made.join(PLAN_NAME), &plan);
@@ -508,17 +504,17 @@ async fn derive(
         Box::pin(upload_lock_file(session, lock_file)),
         Box::pin(upstreams::check(session, &json, log)),
     );
-    let (mut done, effects) = done?;
+    let mut done = done?;
     external::bind_plan(&plan, &mut done)?;
     done.lock_file_sha256 = lock_file?.map(|found| found.sha256);
     reported.and(restored).and(checked)?;
     check_requests(session, &json, log)?;
-    Ok((done, effects, sensitive))
+    Ok((done, sensitive))
 }
 
 /// Fails if a requested replacement or action is not planned: an apply would pass for the rotation of a key that is still in use.
 fn check_requests(session: &Session, json: &[u8], log: &Log) -> Result<(), StepError> {
-    let unmet = unmet_requests(json, &session.bundle.options, &session.extras.selection)
+    let unmet = unmet_requests(json, &session.bundle.options, &session.bundle.selection)
         .map_err(|error| StepError::Permanent(format!("terraform show -json: {error}")))?;
     for notice in unmet.warnings {
         log.warning(notice);
@@ -545,7 +541,7 @@ pub(crate) async fn publish(
     sources: Sources,
     inspect: impl FnOnce(&Value),
     log: &Log,
-) -> Result<(PlanDone, Effects), StepError> {
+) -> Result<PlanDone, StepError> {
     let at = |name: &str| session.layout.ours.join(name);
     let mut lists_drift = false;
     let inspect = |parsed: &Value| {
@@ -567,7 +563,7 @@ pub(crate) async fn publish(
         send(ArtifactKind::PlanText, "plan.txt"),
     )?;
     log.line(&format!("Plan sha256 {}", plan_file.sha256));
-    let done = PlanDone {
+    Ok(PlanDone {
         plan_sha256: plan_file.sha256,
         plan_json_sha256: plan_json.sha256,
         lock_file_sha256: None,
@@ -580,8 +576,8 @@ pub(crate) async fn publish(
         gates_sha256: None,
         effect: None,
         drift,
-    };
-    Ok((done, effects))
+        effects: Some(effects),
+    })
 }
 
 /// What was read before any provider ran: `show` runs providers too, and they could change the file once more.

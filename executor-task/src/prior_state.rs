@@ -34,12 +34,12 @@ pub(crate) fn check(
     }
     let found = match declared(session, directory, module) {
         // Terragrunt is about to generate what it generates, which `check_prepared` then sees.
-        None if module.backend.is_none() && session.extras.terragrunt.is_none() => {
+        None if module.backend.is_none() && session.bundle.terragrunt.is_none() => {
             generated_backends::find(&session.layout.repo, directory)?
         }
         found => found,
     };
-    let unmatched = session.extras.unmatched_state.as_ref();
+    let unmatched = session.bundle.unmatched_state.as_ref();
     let found =
         found.or(unmatched.map(|state| format!("the state {state} matches no stack and may be this one's")));
     found.map_or(Ok(()), |found| report(session, &found, log))
@@ -60,12 +60,12 @@ pub(crate) fn check_prepared(
 
 fn may_be_elsewhere(session: &Session) -> bool {
     let bundle = &session.bundle;
-    bundle.state.is_none() && bundle.terraform.may_have_state_elsewhere && session.extras.external.is_none()
+    bundle.state.is_none() && bundle.terraform.may_have_state_elsewhere && session.bundle.external.is_none()
 }
 
 /// Describes the backend or the local state of a directory.
 fn declared(session: &Session, directory: &Path, module: &Module) -> Option<String> {
-    let (tfe, selected) = (session.extras.tfe.as_ref(), session.bundle.terraform.workspace_name.as_deref());
+    let (tfe, selected) = (session.bundle.tfe.as_ref(), session.bundle.terraform.workspace_name.as_deref());
     if let Some(backend) = &module.backend
         && backend.is_foreign()
         && !tfe.is_some_and(|tfe| tfe_hosts::is_own_backend(tfe, backend, selected))

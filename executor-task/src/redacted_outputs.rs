@@ -71,7 +71,7 @@ impl OutputReporter {
     ) -> Result<(), StepError> {
         let Some(names) = names else { return Ok(()) };
         let report = RedactedOutputs { tfstate_sha256, names };
-        self.callback.post_if_served::<_, ()>("secrets/outputs", &report).await.map(drop)
+        self.callback.post("secrets/outputs", &report).await
     }
 }
 

@@ -50,8 +50,7 @@ pub(crate) async fn add_shared(
     terraform: &Terraform<'_>,
     state: Option<Vec<u8>>,
 ) -> Result<Tracked, StepError> {
-    let shared: SharedSecrets =
-        session.callback.direct().post_if_served("secrets/shared", &()).await?.unwrap_or_default();
+    let shared: SharedSecrets = session.callback.direct().post("secrets/shared", &()).await?;
     let mut values = BTreeSet::from_iter(shared.secrets);
     session.secrets.add_many(&values);
     values.extend(of_variables(session).into_iter().chain(session.bundle.secrets.iter().cloned()));
@@ -95,7 +94,7 @@ pub(crate) async fn complete_for_apply(
 ) -> Result<Tracked, StepError> {
     let file = temporary_file(session)?;
     // `external::inspect` adds an external state, after `init`.
-    let exists = session.extras.external.is_none()
+    let exists = session.bundle.external.is_none()
         && plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)?;
     let state = add_own(session, exists.then_some(&*file))?;
     add_shared(session, terraform, state).await
@@ -109,7 +108,7 @@ pub(crate) async fn add_applied(session: &Session) -> Result<(), StepError> {
 }
 
 async fn download_state(session: &Session) -> Result<Option<Vec<u8>>, StepError> {
-    if session.extras.external.is_some() {
+    if session.bundle.external.is_some() {
         return Ok(std::fs::read(crate::external::pulled_state(session)).ok());
     }
     if let Ok(state) = std::fs::read(encryption::decrypted_state(session)) {
@@ -132,7 +131,7 @@ impl Tracked {
         let Some(state) = download_state(session).await? else { return Ok(()) };
         // A resource that was not refreshed may hold a value that a failed apply deployed and did not record.
         let options = &session.bundle.options;
-        let is_refreshed = !session.extras.selection.is_partial(options) && options.refresh != Some(false);
+        let is_refreshed = !session.bundle.selection.is_partial(options) && options.refresh != Some(false);
         report(session, &self.values, &state, is_refreshed && secrets_in_state(&state).is_some()).await
     }
 }
@@ -155,7 +154,7 @@ async fn report(
             }
         }
         if !report.present.is_empty() || !report.absent.is_empty() {
-            session.callback.direct().post_if_served::<_, ()>("secrets/deployed", &report).await?;
+            session.callback.direct().post::<_, ()>("secrets/deployed", &report).await?;
         }
     }
     Ok(())

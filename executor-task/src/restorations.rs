@@ -7,7 +7,7 @@ use crate::error::StepError;
 use crate::session::Session;
 
 pub(crate) async fn report(session: &Session, json: &[u8]) -> Result<(), StepError> {
-    if !session.extras.is_drift_repair {
+    if !session.bundle.is_drift_repair {
         return Ok(());
     }
     let found = find_restoration(json, &|text| session.secrets.redact_text(text))

@@ -90,7 +90,7 @@ async fn check_all(
         // No run would start, so there is no user whose access to /tmp could be checked.
         Err(error) => (None, Some(Probe::Failed(error.to_string()))),
     };
-    let object = OBJECT.repeat(if bundle.is_object_large { OBJECT_REPEATS } else { 1 });
+    let object = OBJECT.repeat(OBJECT_REPEATS);
     Ok(SelfTestReport {
         tmp,
         isolation,

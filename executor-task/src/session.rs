@@ -11,7 +11,6 @@ use plumbline_formats::actions::Subject;
 use plumbline_formats::notices::{Notice, Notices, POST_APPLY_FAILED};
 use plumbline_formats::programs;
 use plumbline_formats::protocol::batches::{BatchedReport, StepChange};
-use plumbline_formats::protocol::extras::RunExtras;
 use plumbline_formats::protocol::{Bundle, PlanReference, RunPhase, StepReport, StepStatus};
 use plumbline_formats::runs::step_names as names;
 use plumbline_formats::variables::helm;
@@ -231,8 +230,6 @@ pub(crate) struct Session {
     pub(crate) callback: Callback,
     /// What to do.
     pub(crate) bundle: Bundle,
-    /// What the released bundle has no field for.
-    pub(crate) extras: RunExtras,
     /// Where things lie.
     pub(crate) layout: Layout,
     /// Who the child is.
@@ -273,15 +270,10 @@ impl Session {
         self.bundle.plan.as_ref().ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))
     }
 
-    /// The workspace as an argument of a suggested `plumb` command. An older server supplies only its ID.
-    pub(crate) fn workspace_argument(&self) -> String {
-        self.extras.workspace_argument.clone().unwrap_or_else(|| self.bundle.workspace_id.to_string())
-    }
-
     /// What the commands in remedies refer to.
     pub(crate) fn subject(&self) -> Subject {
         let in_pull_request = self.bundle.merge.is_some().then_some(self.bundle.workspace_id);
-        Subject::workspace(self.workspace_argument()).in_run(self.bundle.run_id, in_pull_request)
+        Subject::workspace(self.bundle.workspace_argument.clone()).in_run(self.bundle.run_id, in_pull_request)
     }
 
     /// Makes directories that no earlier call has seen.
@@ -399,7 +391,7 @@ impl Session {
 
     /// Names a program that the output of a failed command reports as missing.
     pub(crate) fn explain_missing_program(&self, log: &Log, output: &str) {
-        if let Some(notice) = programs::explain_missing(output, &self.extras.programs) {
+        if let Some(notice) = programs::explain_missing(output, &self.bundle.programs) {
             log.notice(notice);
         }
     }

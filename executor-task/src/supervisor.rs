@@ -3,11 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_formats::protocol::extras::{ExtendedBundle, RunExtras};
-use plumbline_formats::protocol::self_tests::Traded;
-use plumbline_formats::protocol::{
-    Assignment, AttemptFailed, Bundle, CancelMode, LeaseTerms, RunPhase, VERSION,
-};
+use plumbline_formats::protocol::{Assignment, AttemptFailed, Bundle, CancelMode, LeaseTerms, RunPhase};
 use plumbline_formats::text::truncate;
 use plumbline_formats::workspaces::WorkspaceKind;
 use plumbline_telemetry as telemetry;
@@ -56,18 +52,15 @@ impl From<Outcome> for std::process::ExitCode {
 /// Runs the attempt.
 pub(crate) async fn run(settings: Settings) -> Outcome {
     match trade(&settings, TRADE_PATIENCE).await {
-        Ok((callback, Traded::Run(run))) => {
-            let ExtendedBundle { bundle, extras } = *run;
+        Ok((callback, Assignment::Run(bundle))) => {
             let span = tracing::info_span!(
                 "attempt", otel.name = ?bundle.phase, run.id = %bundle.run_id, task.id = %bundle.task_id,
                 task.attempt = bundle.attempt,
             );
             let span = telemetry::follow(span, bundle.traceparent.as_deref());
-            Box::pin(run_phase(settings, callback, bundle, extras)).instrument(span).await
+            Box::pin(run_phase(settings, callback, *bundle)).instrument(span).await
         }
-        // `trade` has refused it.
-        Ok((_, Traded::Work(Assignment::Run(_)))) => Outcome::Lost,
-        Ok((callback, Traded::Work(Assignment::Instance(bundle)))) => {
+        Ok((callback, Assignment::Instance(bundle))) => {
             let span = tracing::info_span!(
                 "attempt", otel.name = ?bundle.order.operation, instance.id = %bundle.order.instance_id,
                 task.id = %bundle.task_id, task.attempt = bundle.attempt, business_unit.slug = bundle.business_unit,
@@ -75,7 +68,7 @@ pub(crate) async fn run(settings: Settings) -> Outcome {
             let span = telemetry::follow(span, bundle.traceparent.as_deref());
             Box::pin(instances::run(settings, callback, *bundle)).instrument(span).await
         }
-        Ok((callback, Traded::Work(Assignment::Inventory(bundle)))) => {
+        Ok((callback, Assignment::Inventory(bundle))) => {
             let span = tracing::info_span!(
                 "attempt", otel.name = "Inventory", task.id = %bundle.task_id, task.attempt = bundle.attempt,
                 business_unit.slug = bundle.business_unit,
@@ -83,7 +76,7 @@ pub(crate) async fn run(settings: Settings) -> Outcome {
             let span = telemetry::follow(span, bundle.traceparent.as_deref());
             Box::pin(inventory::run(settings, callback, *bundle)).instrument(span).await
         }
-        Ok((callback, Traded::SelfTest(bundle))) => {
+        Ok((callback, Assignment::SelfTest(bundle))) => {
             let span = tracing::info_span!("attempt", otel.name = "SelfTest", task.id = %settings.task_id);
             Box::pin(crate::self_test::run(settings, callback, *bundle)).instrument(span).await
         }
@@ -94,27 +87,22 @@ pub(crate) async fn run(settings: Settings) -> Outcome {
     }
 }
 
-async fn run_phase(
-    settings: Settings,
-    mut callback: Callback,
-    mut bundle: Bundle,
-    extras: RunExtras,
-) -> Outcome {
+async fn run_phase(settings: Settings, mut callback: Callback, mut bundle: Bundle) -> Outcome {
     tracing::info!("attempt started");
-    callback.backlog = Backlog::start(&callback, bundle.phase, extras.batches);
+    callback.backlog = Backlog::start(&callback, bundle.phase, bundle.batches);
     let (stop_sender, stop) = StopSignal::new(settings.grace, bundle.phase);
     let beating =
         tokio::spawn(beat(callback.clone(), bundle.lease, Duration::ZERO, stop_sender).in_current_span());
     let mut left = apply::Left::default();
     let result = async {
-        if bundle.protocol != VERSION || bundle.task_id != settings.task_id {
-            return Err(StepError::Permanent("task ID or protocol version mismatch".into()));
+        if bundle.task_id != settings.task_id {
+            return Err(StepError::Permanent("the ticket belongs to another task".into()));
         }
         let (isolation, reservation) = Isolation::reserve(bundle.run_id, settings.isolate)?;
         let failed = || StepError::machine("failed to create the working directory");
         let mut layout = Layout::make(settings.work_dir.as_deref(), isolation).map_err(failed())?;
         if bundle.kind == WorkspaceKind::Terraform {
-            layout.repo = checkout_path::of_run(bundle.workspace_id, extras.checkout_name.as_deref())
+            layout.repo = checkout_path::of_run(bundle.workspace_id, bundle.checkout_name.as_deref())
                 .map_err(failed())?;
         }
         let git_access = GitAccess::open(&bundle.source).await;
@@ -122,7 +110,7 @@ async fn run_phase(
         let secret_files = SecretFiles::take(&mut bundle)?;
         let mut cloud = Cloud::prepare(&settings, &callback, &bundle).await?;
         cloud.profiles =
-            crate::aws_profiles::start(&settings, &callback, &bundle, &extras.aws_profiles).await?;
+            crate::aws_profiles::start(&settings, &callback, &bundle, &bundle.aws_profiles).await?;
         if !cloud.profiles.is_empty() {
             crate::aws_profiles::link_default_path(&layout, isolation).map_err(failed())?;
         }
@@ -139,13 +127,12 @@ async fn run_phase(
             stop,
             settings,
             bundle,
-            extras,
         };
         let result = match (session.bundle.kind, session.bundle.phase) {
-            _ if let Some(check) = &session.extras.state_check => {
+            _ if let Some(check) = &session.bundle.state_check => {
                 Box::pin(crate::state_check::run(&session, check)).await
             }
-            _ if let Some(upgrade) = &session.extras.rehearsal => {
+            _ if let Some(upgrade) = &session.bundle.rehearsal => {
                 Box::pin(crate::rehearsal::run(&session, upgrade)).await
             }
             (WorkspaceKind::Terraform, RunPhase::Plan) => Box::pin(plan::run(&session)).await,

@@ -91,7 +91,7 @@ pub(crate) struct Terraform<'a> {
 
 /// Clones, or unpacks the run's upload, and checks the working directory. Returns it with the commit; an upload has none.
 pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Option<String>), StepError> {
-    if let Some(upload) = &session.extras.upload {
+    if let Some(upload) = &session.bundle.upload {
         return Ok((Box::pin(crate::uploaded_code::check_out(session, upload, log)).await?, None));
     }
     let commit = git::clone(session, log).await?;
@@ -258,7 +258,7 @@ impl<'a> Terraform<'a> {
 
     /// Whether `init` gets cloud credentials: for a key provider, or for the workspace's own backend.
     pub(crate) fn init_needs_credentials(&self) -> bool {
-        self.session.extras.external.is_some() || self.encryption() == Some(Encryption::KeyService)
+        self.session.bundle.external.is_some() || self.encryption() == Some(Encryption::KeyService)
     }
 
     /// `init`. It runs no provider, so it gets no credentials but those of registries and of its modules' buckets.
@@ -321,7 +321,7 @@ impl<'a> Terraform<'a> {
     }
 
     async fn run_init(&self, log: &Log, options: &[&str], proxy: &StateProxy) -> Result<(), StepError> {
-        let is_external = self.session.extras.external.is_some();
+        let is_external = self.session.bundle.external.is_some();
         let backend = external::init_arguments(self.session, self)?;
         let backend = Vec::from_iter(backend.iter().map(String::as_str));
         let args = [&["init", "-input=false", "-no-color"], options, &backend].concat();
@@ -378,7 +378,7 @@ impl<'a> Terraform<'a> {
 
     /// Fails if the tool lacks an option that the run uses.
     pub(crate) fn check_selection(&self) -> Result<(), StepError> {
-        let selection = &self.session.extras.selection;
+        let selection = &self.session.bundle.selection;
         let required = if !selection.exclude.is_empty() && !self.is_at_least("tofu", 9) {
             "--exclude requires OpenTofu 1.9"
         } else if selection.invoke.is_some() && !self.is_at_least("terraform", 14) {
@@ -468,7 +468,7 @@ impl<'a> Terraform<'a> {
         args: &[&str],
         proxy: &StateProxy,
     ) -> Result<Ended, StepError> {
-        if self.session.extras.external.is_some() {
+        if self.session.bundle.external.is_some() {
             return Box::pin(self.with_credentials(log, output, args, proxy)).await;
         }
         let _overlay = self.overlay()?;

@@ -3,7 +3,7 @@
 
 use plumbline_formats::configurations::Backend;
 use plumbline_formats::protocol::Variable;
-use plumbline_formats::protocol::extras::TfeHosts;
+use plumbline_formats::protocol::run_settings::TfeHosts;
 use plumbline_formats::variables::environment::is_token_for;
 
 use crate::host_blocks;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_formats::protocol::aws_profiles::RunTokenRequest;
+use plumbline_formats::protocol::IdentityTokenRequest;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -23,7 +23,7 @@ const RENEWAL_PAUSE_MIN: Duration = Duration::from_secs(5);
 #[derive(Clone)]
 pub(crate) enum Maker {
     /// The installation's issuer.
-    Issuer(Callback, RunTokenRequest),
+    Issuer(Callback, IdentityTokenRequest),
     /// We do, for an EKS cluster.
     Eks(EksTokens),
     /// Google or Microsoft Entra ID, for a GKE or AKS cluster.

@@ -60,7 +60,7 @@ pub(crate) async fn ask_versions(session: &Session, log: &Log) -> Result<(), Ste
     for path in candidates(session, &tool.name).iter().filter(|_| is_needed) {
         version_of(session, log, &tool.name, path).await?;
     }
-    if session.extras.terragrunt.is_some()
+    if session.bundle.terragrunt.is_some()
         && let Some(path) = candidates(session, terragrunt::NAME).first()
     {
         version_of(session, log, terragrunt::NAME, path).await?;

@@ -66,7 +66,7 @@ async fn send(callback: Callback, mut received: mpsc::UnboundedReceiver<Event>) 
     }
 }
 
-/// Whether the report arrived. It decides nothing, so it never fails an apply. A server up to 0.2.0 takes no progress.
+/// Whether the report arrived. It decides nothing, so it never fails an apply.
 async fn tell(callback: &Callback, path: &str, report: &impl Serialize) -> bool {
     let told = callback.tell(Method::POST, path, report).await;
     told.inspect_err(|error| tracing::warn!(%error, "failed to report the resources changed by the apply"))

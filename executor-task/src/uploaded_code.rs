@@ -13,7 +13,7 @@ use std::time::Duration;
 use flate2::bufread::GzDecoder;
 use plumbline_formats::configurations::{is_dropped_from_upload, is_workspace_file};
 use plumbline_formats::protocol::RunCommand;
-use plumbline_formats::protocol::extras::UploadedSource;
+use plumbline_formats::protocol::run_settings::UploadedSource;
 use plumbline_formats::uploads::{CONTENT_BYTES_MAX, ENTRIES_MAX, HEADER_BYTES_MAX, Metered};
 use plumbline_state_proxy::{Pauses, digests, transfers};
 

@@ -75,8 +75,7 @@ async fn notices(session: &Session, reads: &Reads) -> Result<Vec<Notice>, StepEr
     }
     let hosts = crate::cli_config::served_hosts(session)?;
     let request = UpstreamLocations { locations: with_hosts(reads.keys(), &hosts) };
-    let adopted: AdoptedUpstreams =
-        session.callback.post_if_served("adopted-upstreams", &request).await?.unwrap_or_default();
+    let adopted: AdoptedUpstreams = session.callback.post("adopted-upstreams", &request).await?;
     let of_upstream = |upstream: &AdoptedUpstream| {
         let addresses = reads.get(&upstream.location).into_iter().flatten();
         Vec::from_iter(addresses.map(|address| notice(upstream, address)))

@@ -33,7 +33,7 @@ pub(crate) fn cli_config(session: &Session, directory: &Path) -> Option<PathBuf>
 
 fn overrides(session: &Session, directory: &Path) -> Option<String> {
     // Older versions load the backend in `show`, which may need the usual configuration.
-    if session.extras.external.is_some() || session.settings.cli_config.is_some() {
+    if session.bundle.external.is_some() || session.settings.cli_config.is_some() {
         return None;
     }
     let uid = session.isolation.uid()?;

@@ -33,7 +33,7 @@ pub(crate) struct WorkflowValues {
 
 impl WorkflowValues {
     pub(crate) fn load(session: &Session, log: &Log) -> Result<Self, StepError> {
-        let Some(link) = &session.extras.atlantis_project else { return Ok(Self::default()) };
+        let Some(link) = &session.bundle.atlantis_project else { return Ok(Self::default()) };
         let (root, directory) = (&session.layout.repo, &session.bundle.source.working_dir);
         let read = |path: &str| {
             let real = links::resolve(&root.join(path), root).transpose()?;
@@ -45,7 +45,7 @@ impl WorkflowValues {
         // The parser's message can quote the file.
         let config = match file.map(|bytes| bytes.ok().and_then(|bytes| Config::parse(&bytes).ok())) {
             Some(Some(config)) => config,
-            None if session.extras.upload.is_none() => return Ok(without()),
+            None if session.bundle.upload.is_none() => return Ok(without()),
             found => {
                 let Some(workflow) = &link.workflow else { return Ok(Self::default()) };
                 let fault = if found.is_some() { "is invalid or unreadable" } else { "is not in the upload" };

@@ -87,7 +87,7 @@ pub(crate) fn set(
         let files = files(tool, directory, root)?;
         // Only the state proxy tells when the tool has loaded the root module.
         if directory != terraform.directory()
-            || session.extras.external.is_some()
+            || session.bundle.external.is_some()
             || may_encrypt_plan(session, terraform)?
         {
             lasting.extend(files.iter().cloned());

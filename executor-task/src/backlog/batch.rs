@@ -1,12 +1,12 @@
 //! Packs reports into requests.
 //!
-//! The reports of a rejected batch are repeated on their own routes. That finds the rejected report, fills a gap in a log,
-//! and works with a function of an earlier release.
+//! The reports of a rejected batch are repeated on their own routes. That finds the rejected report, and fills a gap in a log.
 
 use std::ops::Range;
 
 use plumbline_formats::protocol::StepStatus;
 use plumbline_formats::protocol::batches::{BatchedReport, LogChunk, REPORTS_MAX};
+use reqwest::Method;
 use tokio::time::Instant;
 
 use super::Entry;
@@ -104,14 +104,15 @@ impl Batch {
                 self.send_log(chunk.position, log, chunk.offset..chunk.offset + chunk.bytes.len() as u64)
                     .await
             }
-            // A server up to 0.2.0 reads the step's summary instead.
             BatchedReport::Notices(position, notices) => {
-                callback.put_if_served(&format!("steps/{position}/notices"), notices).await
+                callback.tell(Method::PUT, &format!("steps/{position}/notices"), notices).await
             }
-            BatchedReport::Code(report) => callback.put_if_served("code", report).await,
-            BatchedReport::Usage(report) => callback.put_if_served("plan/usage", report).await,
-            BatchedReport::Additions(report) => callback.put_if_served("plan/additions", report).await,
-            BatchedReport::Restoration(report) => callback.put_if_served("plan/restoration", report).await,
+            BatchedReport::Code(report) => callback.tell(Method::PUT, "code", report).await,
+            BatchedReport::Usage(report) => callback.tell(Method::PUT, "plan/usage", report).await,
+            BatchedReport::Additions(report) => callback.tell(Method::PUT, "plan/additions", report).await,
+            BatchedReport::Restoration(report) => {
+                callback.tell(Method::PUT, "plan/restoration", report).await
+            }
             BatchedReport::Artifact(artifact) => uploads::upload_bytes(callback, artifact).await,
         }
     }

@@ -106,7 +106,7 @@ impl<'a> Diagnostics<'a> {
             directories: Directories::of(session),
             working_dir: &session.bundle.source.working_dir,
             variables: &session.bundle.variables,
-            programs: &session.extras.programs,
+            programs: &session.bundle.programs,
         };
         Self::of(workspace, &session.secrets, log, command)
     }

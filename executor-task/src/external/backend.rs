@@ -22,7 +22,7 @@ pub(crate) fn check_declared(session: &Session, terraform: &Terraform<'_>) -> Re
 
 /// The options of `init`. Empty if Plumbline stores the state.
 pub(crate) fn init_arguments(session: &Session, terraform: &Terraform<'_>) -> Result<Vec<String>, StepError> {
-    let Some(external) = &session.extras.external else { return Ok(Vec::new()) };
+    let Some(external) = &session.bundle.external else { return Ok(Vec::new()) };
     // Never a migration, whatever an earlier `init` of a hook or of the plan has left.
     let mut arguments = vec!["-reconfigure".to_owned()];
     let recorded = terraform.record().into_iter().flat_map(|record| &record.backend_config);

@@ -31,7 +31,7 @@ pub(crate) fn state_environment(
     let mut environment = proxy.environment();
     let mut names = session.bundle.environment_variables.iter().map(|variable| variable.key.as_str());
     let own_login = names.find(|name| HTTP_LOGIN.contains(name));
-    match (&session.extras.external, own_login) {
+    match (&session.bundle.external, own_login) {
         (None, None) => return Ok(environment),
         (None, Some(name)) => {
             return Err(StepError::Permanent(format!(
@@ -50,12 +50,12 @@ pub(crate) fn state_environment(
 /// The Terraform workspace to select in an external backend.
 pub(crate) fn workspace(session: &Session) -> Option<&str> {
     let name = session.bundle.terraform.workspace_name.as_deref();
-    name.filter(|_| session.extras.external.is_some() && !new_workspace::is_used())
+    name.filter(|_| session.bundle.external.is_some() && !new_workspace::is_used())
 }
 
 /// A signal in place of the attempt's for the `state pull` of an apply, which must also follow a cancelled one.
 pub(crate) fn own_stop_signal(session: &Session, command: &str) -> Option<(StopSignal, Timer)> {
     let is_needed =
-        session.extras.external.is_some() && session.bundle.phase == RunPhase::Apply && command == "state";
+        session.bundle.external.is_some() && session.bundle.phase == RunPhase::Apply && command == "state";
     is_needed.then(|| StopSignal::new(session.settings.grace, RunPhase::Plan).1.within(PULL_TIMEOUT))
 }

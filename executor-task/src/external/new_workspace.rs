@@ -29,7 +29,7 @@ pub(super) fn is_used() -> bool {
 /// The key for `init`, if the stack is new and its own key is literal. `entries` are the values of `-backend-config`.
 pub(super) fn choose_key(session: &Session, terraform: &Terraform<'_>, entries: &[String]) -> Option<String> {
     let name = session.bundle.terraform.workspace_name.as_deref();
-    let name = name.filter(|_| session.extras.is_new_stack && terraform.record().is_none())?;
+    let name = name.filter(|_| session.bundle.is_new_stack && terraform.record().is_none())?;
     let root = &session.layout.repo;
     let backend = modules::read(terraform.tool_name(), terraform.directory(), root).ok()?.backend;
     let mut settings: BTreeMap<String, String> = backend.filter(|backend| backend.kind == "s3")?.settings;

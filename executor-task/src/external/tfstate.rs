@@ -45,7 +45,7 @@ pub(crate) async fn inspect(
     proxy: &StateProxy,
     log: &Log,
 ) -> Result<(), StepError> {
-    if session.extras.external.is_none() {
+    if session.bundle.external.is_none() {
         return Ok(());
     }
     let report = pull(session, terraform, proxy, None, log).await?;
@@ -136,12 +136,11 @@ async fn pull(
     let unreadable = || StepError::Permanent("terraform state pull did not print a state".into());
     let (facts, document) = parse(&printed).ok_or_else(unreadable)?;
     let is_empty = facts.is_empty();
-    let content =
-        session.extras.external.as_ref().filter(|external| external.compares_content).map(|_| StateContent {
-            sha256: facts.digest_without(&BTreeSet::new()),
-            is_overtaken: apply
-                .is_some_and(|apply| is_overtaken(&facts, apply, &session.layout.given.join(PLAN_NAME))),
-        });
+    let content = Some(StateContent {
+        sha256: facts.digest_without(&BTreeSet::new()),
+        is_overtaken: apply
+            .is_some_and(|apply| is_overtaken(&facts, apply, &session.layout.given.join(PLAN_NAME))),
+    });
     let Some((lineage, serial)) = facts.version() else {
         log.line(&format!("No state in {location}"));
         return Ok(ExternalReport { location, tfstate: None, is_empty, content });

@@ -45,7 +45,7 @@ impl Gates<'_> {
         }
         self.reports.push(conclude(GateKind::Budget, mode, Ok(Vec::new())));
         let has_own_source = settings.infracost_key.is_some() || session.settings.price_catalogue.is_some();
-        if !(has_own_source || (session.extras.has_aws_prices && uses_aws(plan_json))) {
+        if !(has_own_source || (session.bundle.has_aws_prices && uses_aws(plan_json))) {
             return session.skip(names::COST).await;
         }
         session
@@ -89,7 +89,7 @@ pub(super) async fn price(
         ask_infracost(session, key, &plan.json, catalogue.as_ref(), log).await?
     } else if let Some(catalogue) = catalogue? {
         costs::estimate(&plan.json, &catalogue).map_err(permanent)?
-    } else if session.extras.has_aws_prices {
+    } else if session.bundle.has_aws_prices {
         let plan = AwsPlan::read(&plan.json, Utc::now().date_naive()).map_err(permanent)?;
         let request = PriceRequest { regions: plan.wanted() };
         plan.estimate(&session.callback.post("plan/prices", &request).await?)

@@ -29,7 +29,7 @@ pub(super) async fn awaits_plan(
     if session.bundle.kind == WorkspaceKind::Helm {
         return Ok(false);
     }
-    if session.extras.scan.plans_when_blocked {
+    if session.bundle.scan.plans_when_blocked {
         log.line("Planning anyway. The plan cannot be approved while a finding blocks it");
         return Ok(true);
     }

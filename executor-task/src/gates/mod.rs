@@ -188,7 +188,7 @@ fn general_finding(rule: &str, severity: Severity, message: &str) -> Finding {
 /// Applies the scan options, the baseline and the waivers. Cached scan results contain none of them.
 fn assess(session: &Session, gate: GateKind, mut findings: Vec<Finding>) -> Vec<Finding> {
     if gate == GateKind::Scan {
-        session.extras.scan.classify(&mut findings);
+        session.bundle.scan.classify(&mut findings);
     }
     gates::exempt(gate, findings, &session.bundle.gates)
 }

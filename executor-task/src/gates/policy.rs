@@ -78,7 +78,7 @@ impl Gates<'_> {
 /// Adds the remedy for intended deletions, if the bundled policy blocks some. A drift repair cannot be repeated.
 pub(super) fn offer_allow_destroy(session: &Session, report: &GateReport, log: &Log) {
     let is_refused = |finding: &Finding| finding.rule == DESTROY_RULE && is_blocking(finding);
-    if report.findings.iter().any(is_refused) && !session.extras.is_drift_repair {
+    if report.findings.iter().any(is_refused) && !session.bundle.is_drift_repair {
         let notice =
             Notice::warning(DESTROY_NOT_ALLOWED, "A policy blocks deletions that the run does not allow");
         log.notice(

@@ -91,7 +91,7 @@ impl Gates<'_> {
     }
 }
 
-/// A Helm run that a server up to 0.2.0 created has no scan step.
+/// A stored Helm run may have no scan step.
 fn without_step() -> Finding {
     let message = "The chart was not scanned, because an older version of Plumbline created this run";
     general_finding("chart-not-scanned", Severity::Warn, message)

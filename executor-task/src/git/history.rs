@@ -23,7 +23,7 @@ pub(super) async fn report(
     commit: &str,
     author: Option<&str>,
 ) -> Result<(), StepError> {
-    let applied_commit = session.extras.applied_commit.clone().filter(|applied| is_commit_id(applied));
+    let applied_commit = session.bundle.applied_commit.clone().filter(|applied| is_commit_id(applied));
     let history = match &applied_commit {
         Some(applied) => history(session, log, commit, applied).await?,
         None => None,

@@ -36,7 +36,7 @@ impl Git<'_> {
             let source = Source { branch: commit.into(), commit: Some(commit.into()), ..parent.clone() };
             self.log.line(&format!("Submodule {path}"));
             self.check_out(source, url, path, depth).await.map_err(|error| {
-                error.reworded(|cause| failure(path, cause, self.session.extras.is_in_pool))
+                error.reworded(|cause| failure(path, cause, self.session.bundle.is_in_pool))
             })?;
         }
         Ok(())

@@ -16,8 +16,7 @@ mod stuck_pods;
 
 use std::time::Duration;
 
-use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
-use plumbline_formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation};
+use plumbline_formats::protocol::{FollowUp, InstanceBundle, InstanceDone, InstanceOrder, Operation};
 use plumbline_formats::releases::running::ChartPackage;
 use plumbline_formats::releases::{Patience, release_of};
 use serde_json::{Value, json};
@@ -55,7 +54,7 @@ pub(crate) async fn work(
     bundle: &InstanceBundle,
     (installed_package, is_changed): (Option<&ChartPackage>, bool),
     log: &Log,
-) -> Result<InstanceResult, StepError> {
+) -> Result<InstanceDone, StepError> {
     let client = Client::choose(session, log, None).await?;
     let work = async |api: &Api<'_>| {
         Box::pin(operate(
@@ -67,40 +66,26 @@ pub(crate) async fn work(
     client.with_api(log, work).await
 }
 
-async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<InstanceResult, StepError> {
+async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<InstanceDone, StepError> {
     let Attempt { client, order, log, .. } = attempt;
-    let extras = async || {
-        client
-            .session
-            .callback
-            .post_if_served("extras", &json!({}))
-            .await
-            .map(Option::<InstanceExtras>::unwrap_or_default)
-    };
     match order.operation {
         Operation::Provision | Operation::Upgrade | Operation::Preview => {
             let package = fetch(client, bundle, log).await?;
-            Box::pin(install::run(attempt, &package, &extras().await?)).await
+            Box::pin(install::run(attempt, &package)).await
         }
-        Operation::Verify => match extras().await? {
-            extras @ (InstanceExtras::Ordered
-            | InstanceExtras::CheckClaims { .. }
-            | InstanceExtras::SkipHooks) => Box::pin(health::verify(attempt, &extras)).await,
-            InstanceExtras::Refresh => Box::pin(health::refresh(attempt)).await,
-            InstanceExtras::Deliver { secret, data } => {
-                Box::pin(outputs::deliver(attempt, &secret, data.as_ref())).await
+        Operation::Verify => match &order.follow_up {
+            None => Box::pin(health::verify(attempt)).await,
+            Some(FollowUp::Refresh) => Box::pin(health::refresh(attempt)).await,
+            Some(FollowUp::Deliver { secret, data }) => {
+                Box::pin(outputs::deliver(attempt, secret, data.as_ref())).await
             }
         },
-        Operation::Deprovision => Box::pin(removal::run(attempt, &extras().await?)).await,
+        Operation::Deprovision => Box::pin(removal::run(attempt)).await,
     }
 }
 
-fn reported(done: InstanceDone) -> InstanceResult {
-    InstanceResult { done, ..InstanceResult::default() }
-}
-
-fn refused(why: String) -> InstanceResult {
-    reported(InstanceDone { refused: Some(why), ..InstanceDone::default() })
+fn refused(why: String) -> InstanceDone {
+    InstanceDone { refused: Some(why), ..InstanceDone::default() }
 }
 
 /// The chart with the instance's values.

@@ -10,7 +10,6 @@ use crate::session::Session;
 /// access to a cluster learn which releases it has.
 pub(super) async fn require(session: &Session, release: &ReleaseName) -> Result<(), StepError> {
     let check = ReleaseCheck { namespace: release.namespace.clone(), name: release.name.clone() };
-    let verdict: ReleaseVerdict =
-        session.callback.post_if_served("release", &check).await?.unwrap_or_default();
+    let verdict: ReleaseVerdict = session.callback.post("release", &check).await?;
     verdict.refusal.map_or(Ok(()), |why| Err(StepError::Permanent(why)))
 }

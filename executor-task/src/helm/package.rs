@@ -34,7 +34,7 @@ pub(super) struct Reviewed {
     pub(super) latest: Option<Revision>,
     /// Values of its Secrets, which no log may show.
     pub(super) secrets: Vec<String>,
-    /// What the plan changes. Plans of older executors have none.
+    /// What the plan changes. A stored plan may have none.
     #[serde(default)]
     pub(super) expectation: Option<Expectation>,
 }

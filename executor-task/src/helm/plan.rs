@@ -1,6 +1,5 @@
 //! The plan phase: packs the chart, renders the package and compares it with the cluster.
 
-use plumbline_formats::effects::Effects;
 use plumbline_formats::gates::{GateKind, GateMode};
 use plumbline_formats::notices::{ABANDONED_CLAIM, HELM_LINT, HELM_OBJECT, Notice};
 use plumbline_formats::plans::{EffectBuilder, Sources};
@@ -90,14 +89,14 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         };
         session.step(names::HELM_LINT, lint).await?;
     }
-    let (mut done, effects, rendered) = session
+    let (mut done, rendered) = session
         .step(names::HELM_DIFF, async |log, report| {
             let sources =
                 Sources { hooks: hooks::apply_commands(configuration.as_ref()), ..Sources::default() };
-            let (done, effects, rendered, summary) =
+            let (done, rendered, summary) =
                 compare(&client, &settings, &package, effect.take(), sources, log).await?;
             report.summary = Some(summary);
-            Ok((done, effects, rendered))
+            Ok((done, rendered))
         })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
@@ -108,7 +107,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     gates.policy(&session.layout.ours.join(POLICY_INPUT)).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
-    report(session, done, effects).await
+    report(session, &done).await
 }
 
 fn settings(session: &Session, configuration: Option<&Configuration>) -> Result<ReleaseSettings, StepError> {
@@ -132,7 +131,7 @@ async fn compare(
     effect: Option<EffectBuilder>,
     mut sources: Sources,
     log: &Log,
-) -> Result<(PlanDone, Effects, Option<Manifest>, serde_json::Value), StepError> {
+) -> Result<(PlanDone, Option<Manifest>, serde_json::Value), StepError> {
     let session = client.session;
     let (release, history) = managed_release(client, &settings.release, log).await?;
     ownership::require(session, release).await?;
@@ -180,8 +179,7 @@ async fn compare(
             .map_err(failed())?;
     }
     sources.hooks.extend(plan.hook_commands());
-    let (mut done, effects) =
-        publish(session, &at("package.zip"), document.as_bytes(), sources, |_| {}, log).await?;
+    let mut done = publish(session, &at("package.zip"), document.as_bytes(), sources, |_| {}, log).await?;
     if let Some(mut effect) = effect {
         effect.add("tool version", format!("helm {}", client.version()));
         add_package(&mut effect, &compared.contents, &reviewed);
@@ -191,7 +189,7 @@ async fn compare(
     let mut summary = serde_json::json!(SideEffects::of(plan));
     // The newest revision, because a failed upgrade from elsewhere can have changed objects too.
     summary["base"] = serde_json::json!(reviewed.latest);
-    Ok((done, effects, compared.rendered, summary))
+    Ok((done, compared.rendered, summary))
 }
 
 fn warn(Compared { plan, claim_uses, evidence, live, .. }: &Compared, log: &Log) {

@@ -108,7 +108,7 @@ impl Values {
             }
         };
         if let Some(notice) =
-            dropped_notice(&dropped, release, &client.session.workspace_argument(), is_secret)
+            dropped_notice(&dropped, release, &client.session.bundle.workspace_argument, is_secret)
         {
             log.warning(notice);
         }

@@ -62,8 +62,7 @@ fn candidates(repository: RepoUrl, own: &str) -> Vec<RepoUrl> {
     [repository].into_iter().chain(over_https).collect()
 }
 
-/// The control plane selects the credential and records its use. An older server, and any server in an apply, provides
-/// only those in the bundle.
+/// The control plane selects the credential and records its use. An apply has only those in the bundle.
 async fn find_credential(
     session: &Session,
     repository: &RepoUrl,
@@ -74,9 +73,8 @@ async fn find_credential(
         return Ok(None);
     }
     let request = ModuleCredentialRequest { repo_url: repository.as_str().to_owned() };
-    let served: Option<ModuleCredential> =
-        session.callback.post_if_served("module-credential", &request).await?;
-    let served = served.and_then(|served| served.credential);
+    let ModuleCredential { credential: served } =
+        session.callback.post("module-credential", &request).await?;
     Ok(best(own.credentials.iter().chain(&served), place, terms).cloned())
 }
 

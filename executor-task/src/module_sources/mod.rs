@@ -56,7 +56,7 @@ impl<'a> Downloads<'a> {
         if ended.code == Some(0) {
             return None;
         }
-        let workspace = self.session.workspace_argument();
+        let workspace = self.session.bundle.workspace_argument.clone();
         let why = self.gateway.failure().or_else(|| failures::in_output(ended.last_lines(), &workspace))?;
         Some(self.session.secrets.redact_text(&why).unwrap_or(why))
     }

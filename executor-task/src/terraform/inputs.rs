@@ -120,7 +120,7 @@ impl Terraform<'_> {
             Some(real.strip_prefix(&self.directory).map_or(real.clone(), |rest| directory.join(rest)))
         };
         let loaded = Vec::from_iter(loaded.iter().filter_map(real));
-        let backends = self.session.extras.external.iter().flat_map(|external| &external.backend_config);
+        let backends = self.session.bundle.external.iter().flat_map(|external| &external.backend_config);
         let backends = Vec::from_iter(backends.filter_map(|entry| real(&self.path(entry))));
         files.retain(|file| {
             !loaded.contains(file)

@@ -23,9 +23,9 @@ type Assigned = BTreeMap<String, (String, String)>;
 
 impl Terraform<'_> {
     pub(crate) fn check_values(&self, log: &Log) -> Result<(), StepError> {
-        let Session { bundle, extras, layout, .. } = self.session;
+        let Session { bundle, layout, .. } = self.session;
         let unnamed = self.unnamed_var_files();
-        if bundle.variables.is_empty() && unnamed.is_empty() && extras.atlantis_project.is_none() {
+        if bundle.variables.is_empty() && unnamed.is_empty() && bundle.atlantis_project.is_none() {
             return Ok(());
         }
         let declared = crate::modules::read(self.tool_name(), &self.directory, &layout.repo)?.variables;
@@ -41,7 +41,7 @@ impl Terraform<'_> {
         warn(log, HIDDEN_VALUE, "Stored var files override other values", hidden, remedy);
 
         assigned.extend(passed);
-        let stored = bundle.variables.iter().filter(|one| !extras.run_variables.contains(&one.key));
+        let stored = bundle.variables.iter().filter(|one| !bundle.run_variables.contains(&one.key));
         let hidden = stored.filter_map(|one| {
             let (file, value) = assigned.get(&one.key)?;
             let literal = imports::read_literal(&one.key, &one.value).filter(|_| one.is_hcl);

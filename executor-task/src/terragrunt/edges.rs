@@ -5,7 +5,7 @@ use std::path::Path;
 
 use plumbline_formats::actions::Action;
 use plumbline_formats::notices::{MISSING_DEPENDENCY, Notice};
-use plumbline_formats::protocol::extras::{TerragruntSettings, UnitDependencies};
+use plumbline_formats::protocol::run_settings::{TerragruntSettings, UnitDependencies};
 
 use super::rendered::Rendered;
 use crate::error::StepError;
@@ -18,7 +18,7 @@ pub(super) async fn follow(
     rendered: &Rendered,
     unit: &Path,
 ) -> Result<Option<Notice>, StepError> {
-    let Some(TerragruntSettings { unordered, declared, .. }) = &session.extras.terragrunt else {
+    let Some(TerragruntSettings { unordered, declared, .. }) = &session.bundle.terragrunt else {
         return Ok(None);
     };
     let found = UnitDependencies { directories: directories(rendered, unit, &session.layout.repo) };

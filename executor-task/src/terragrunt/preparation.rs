@@ -224,7 +224,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
 
     /// Stops a run that Terragrunt would not apply. A plan-only run gets a warning.
     fn check_exclusion(&self, rendered: &Rendered) -> Result<Option<Notice>, StepError> {
-        let (command, settings) = (self.command(), self.session.extras.terragrunt.as_ref());
+        let (command, settings) = (self.command(), self.session.bundle.terragrunt.as_ref());
         let is_unattended = settings.is_some_and(|settings| settings.is_unattended);
         let why = format!("the unit's exclude block covers {command}");
         if self.session.bundle.command.mutates() && rendered.excludes(command, is_unattended) {
@@ -351,7 +351,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
             variables: plan.variables,
             limits: [plan.limits, for_apply.limits(self.command())].concat(),
             plan_file: plan.plan_file,
-            backend_config: if session.extras.external.is_some() { init.backend_config } else { Vec::new() },
+            backend_config: if session.bundle.external.is_some() { init.backend_config } else { Vec::new() },
             uses_mocks: self.upstreams.allows_mocks,
             environment,
             role: for_apply.role().map_err(StepError::Permanent)?,

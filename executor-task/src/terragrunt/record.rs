@@ -182,7 +182,7 @@ impl Record {
 
     /// Takes the record out of a restored checkout, and assumes its role. `None` unless the run is of a unit.
     pub(crate) async fn restore(session: &Session) -> Result<Option<Self>, StepError> {
-        if session.extras.terragrunt.is_none() {
+        if session.bundle.terragrunt.is_none() {
             return Ok(None);
         }
         let path = session.layout.repo.join(FILE_NAME);

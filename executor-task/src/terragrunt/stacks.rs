@@ -37,7 +37,7 @@ pub(crate) fn working_dir(session: &Session) -> Result<PathBuf, StepError> {
 
 /// Where the files of the run's working directory come from.
 pub(crate) fn origin(session: &Session) -> Origin {
-    if session.extras.terragrunt.is_none() {
+    if session.bundle.terragrunt.is_none() {
         return Origin::Committed;
     }
     let unit = own_directory(session);
@@ -51,7 +51,7 @@ pub(crate) async fn generate_stacks(
     cloned: PathBuf,
 ) -> Result<PathBuf, StepError> {
     let (root, wanted) = (&session.layout.repo, &session.bundle.source.working_dir);
-    if session.extras.terragrunt.is_none()
+    if session.bundle.terragrunt.is_none()
         || !links::walk(root, &[root.join(".git")])?.iter().any(|(path, _)| path.ends_with(STACK_FILE))
     {
         return Ok(cloned);

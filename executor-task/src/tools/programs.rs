@@ -11,10 +11,10 @@ use crate::session::Session;
 
 /// Finds or downloads each pinned program. An installed one counts only in a directory that is named after its version.
 pub(crate) async fn provide_programs(session: &Session, log: &Log) -> Result<(), StepError> {
-    plumbline_formats::programs::check(&session.extras.programs).map_err(|reason| {
-        StepError::Permanent(format!("the executor is too old for a program of the workspace: {reason}"))
+    plumbline_formats::programs::check(&session.bundle.programs).map_err(|reason| {
+        StepError::Permanent(format!("a program of the workspace is not supported: {reason}"))
     })?;
-    for (name, version) in &session.extras.programs {
+    for (name, version) in &session.bundle.programs {
         let mut places = named_places(session, name);
         places.retain(|place| place.ends_with(Path::new(version).join(name)));
         let path = match programs_at(places).pop() {

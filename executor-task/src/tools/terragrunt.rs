@@ -26,7 +26,7 @@ pub(crate) async fn provide_terragrunt(
     log: &Log,
     directory: &Path,
 ) -> Result<PathBuf, StepError> {
-    let specified = match session.extras.terragrunt.as_ref().and_then(|settings| settings.version.clone()) {
+    let specified = match session.bundle.terragrunt.as_ref().and_then(|settings| settings.version.clone()) {
         Some(version) => Some(("The workspace".to_owned(), version)),
         None => find_version_file(NAME, directory, &session.layout.repo)?,
     };

@@ -12,21 +12,13 @@ const LAUNCH_RECORDED_IN_SECONDS: u64 = 5;
 pub(crate) fn of_executor(error: ExecutorError) -> Problem {
     let sentence = error.to_string();
     match error {
-        ExecutorError::TicketVoid
-        | ExecutorError::ScopeRemoved
-        | ExecutorError::InventoryUnsupported
-        | ExecutorError::Credentials(_) => {
+        ExecutorError::TicketVoid | ExecutorError::ScopeRemoved | ExecutorError::Credentials(_) => {
             Problem::new(StatusCode::GONE, "ticket-void", "The executor ticket is no longer valid", sentence)
         }
         ExecutorError::TicketReused => {
             Problem::new(StatusCode::CONFLICT, "ticket-reused", "The ticket was already redeemed", sentence)
         }
-        ExecutorError::Protocol(_) => Problem::new(
-            StatusCode::BAD_REQUEST,
-            "protocol-unsupported",
-            "Unsupported executor protocol",
-            sentence,
-        ),
+        ExecutorError::Protocol(_) => unsupported_protocol(sentence),
         ExecutorError::Token => {
             Problem::new(StatusCode::UNAUTHORIZED, "token-invalid", "Invalid executor token", sentence)
         }
@@ -51,4 +43,9 @@ pub(crate) fn of_executor(error: ExecutorError) -> Problem {
         ExecutorError::Key(error) => Problem::internal(&error),
         ExecutorError::Launcher(error) => Problem::internal(&error),
     }
+}
+
+/// The caller has another protocol version.
+pub(crate) fn unsupported_protocol(detail: String) -> Problem {
+    Problem::new(StatusCode::BAD_REQUEST, "protocol-unsupported", "Unsupported executor protocol", detail)
 }

@@ -8,11 +8,10 @@ use std::path::PathBuf;
 use plumbline_core::delivery::runs::RunVariable;
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::formats::protocol::agents::{Assigned, Registered};
-use plumbline_core::formats::protocol::extras::RunExtras;
 use plumbline_core::formats::protocol::self_tests::SelfTestBundle;
 use plumbline_core::formats::protocol::{
-    AwsKeys, Bundle, ChartLogin, EffectSettings, IdentityProof, IdentityToken, InstanceBundle,
-    InventoryBundle, TradeRequest,
+    AwsKeys, Bundle, ChartLogin, EffectSettings, FollowUp, IdentityProof, IdentityToken, InstanceBundle,
+    InstanceDone, InventoryBundle, TradeRequest,
 };
 use plumbline_core::formats::variables::host::HostAccess;
 use plumbline_core::identity::api_keys::{ApiKeyView, MintedKey, RuleKey};
@@ -56,7 +55,7 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 42] = [
+const NO_SECRETS: [(&str, &str); 41] = [
     ("core/crates/formats/src/atlantis/values.rs ProjectLink", "names of variables"),
     ("core/crates/formats/src/atlantis/values.rs Values", "literals of a committed file"),
     ("cli/src/commands/workspaces/identity_tokens.rs TokenArgs", AUDIENCES),
@@ -82,7 +81,6 @@ const NO_SECRETS: [(&str, &str); 42] = [
     ("cli/src/commands/variables.rs SetArgs", "a secret comes from a file or stdin, and is refused here"),
     ("core/src/provisioning/catalog/model.rs OutputSource", "where a secret is, not what it says"),
     ("core/src/provisioning/instances/views.rs SecretDelivery", "the name of a Secret"),
-    ("core/crates/formats/src/protocol/instance_checks.rs InstanceResult", "resource versions of Secrets"),
     ("core/src/provisioning/catalog/model.rs Service", "names and lengths of generated secrets"),
     ("core/src/platform/config/views.rs HistoryEntry", "the history holds no secret's values"),
     ("core/src/platform/config/views.rs SettingView", "its value is absent for secrets"),
@@ -187,14 +185,9 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         date: "20260131T235959Z".into(),
         security_token: planted(),
     };
-    let bundle: Bundle = serde_json::from_value(bundle()).expect("a bundle");
-    let trade = TradeRequest {
-        protocol: 1,
-        ticket: planted(),
-        nonce: planted(),
-        identity: Some(proof.clone()),
-        can_scan_inventory: true,
-    };
+    let bundle = bundle();
+    let trade =
+        TradeRequest { protocol: 1, ticket: planted(), nonce: planted(), identity: Some(proof.clone()) };
     let launch = LaunchRequest {
         executor_id: ids.mint(),
         task_id: ids.mint(),
@@ -266,7 +259,6 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
                 token: planted(),
                 lease: inventory_bundle().lease,
                 object: Err(planted()),
-                is_object_large: true,
                 gate_programs: Vec::new(),
             }),
         ),
@@ -295,7 +287,20 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
             Box::new(serde_json::from_value::<ServiceAccount>(service_account()).expect("an account")),
         ),
         ("RunVariable", Box::new(variable)),
-        ("RunExtras", Box::new(RunExtras { token_variables: vec![planted()], ..RunExtras::default() })),
+        (
+            "InstanceDone",
+            Box::new(InstanceDone {
+                outputs: [("password".into(), planted())].into(),
+                ..InstanceDone::default()
+            }),
+        ),
+        (
+            "FollowUp",
+            Box::new(FollowUp::Deliver {
+                secret: "db".into(),
+                data: Some([("password".into(), planted())].into()),
+            }),
+        ),
         (
             "HostAccess",
             Box::new(HostAccess { variables: [("X".into(), planted())].into(), has_identity: true }),
@@ -371,13 +376,14 @@ fn minted_key() -> MintedKey {
 fn instance_bundle() -> InstanceBundle {
     let id = "01890000-0000-7000-8000-000000000000";
     let bundle = json!({
-        "protocol": 1, "token": PLANTED, "executor_id": id, "task_id": id, "attempt": 1, "business_unit": "blue",
+        "token": PLANTED, "executor_id": id, "task_id": id, "attempt": 1, "business_unit": "blue",
         "chart_login": { "repository": "r", "username": "u", "password": PLANTED },
         "lease": { "lease_seconds": 60, "heartbeat_seconds": 15, "wall_clock_seconds": 60 },
         "order": {
             "instance_id": id, "operation": "provision", "release": { "namespace": "n", "name": "r" },
             "target": { "chart": "c", "repo": null, "version": "1.0.0", "timeout_seconds": 1, "values": {} },
-            "helm_test": false, "outputs": []
+            "helm_test": false, "outputs": [], "volumes": "retain", "has_own_namespace": false, "was_installed": false,
+            "skips_hooks": false
         },
         "cluster": { "kubeconfig": PLANTED, "default_namespace": "n", "eks": null }, "secrets": [PLANTED], "traceparent": null
     });
@@ -387,7 +393,7 @@ fn instance_bundle() -> InstanceBundle {
 fn inventory_bundle() -> InventoryBundle {
     let id = "01890000-0000-7000-8000-000000000000";
     let bundle = json!({
-        "protocol": 1, "token": PLANTED, "executor_id": id, "task_id": id, "attempt": 1, "business_unit": "blue",
+        "token": PLANTED, "executor_id": id, "task_id": id, "attempt": 1, "business_unit": "blue",
         "lease": { "lease_seconds": 60, "heartbeat_seconds": 15, "wall_clock_seconds": 60 },
         "target": { "source": "resource_graph", "account_id": id, "region": "all" }, "position": { "step": 0 },
         "access": { "cloud": "azure", "exchange_url": "u", "client_id": id, "scope": "s" }
@@ -395,18 +401,17 @@ fn inventory_bundle() -> InventoryBundle {
     serde_json::from_value(bundle).expect("a bundle")
 }
 
-fn bundle() -> serde_json::Value {
-    let id = "01890000-0000-7000-8000-000000000000";
-    json!({
-        "protocol": 1, "token": PLANTED, "executor_id": id, "task_id": id, "run_id": id, "workspace_id": id,
-        "phase": "plan", "command": "plan", "attempt": 1,
-        "lease": { "lease_seconds": 60, "heartbeat_seconds": 15, "wall_clock_seconds": 60 },
-        "source": { "repo_url": "https://git.example.com/x.git", "branch": "main", "commit": null, "working_dir": ".",
-                    "credential": { "username": "x", "password": PLANTED } },
-        "tool": { "name": "terraform", "version": null, "pinned": false },
-        "variables": [{ "key": "x", "value": PLANTED, "is_secret": true }], "environment": { "X": PLANTED },
-        "steps": [], "state": null, "plan": null, "log_bytes_max": 1, "traceparent": null
-    })
+fn bundle() -> Bundle {
+    let variables = json!([{ "key": "x", "value": PLANTED, "is_secret": true }]);
+    Bundle {
+        token: PLANTED.into(),
+        run_password: PLANTED.into(),
+        variables: serde_json::from_value(variables).expect("variables"),
+        environment: [("X".into(), PLANTED.into())].into(),
+        secrets: vec![PLANTED.into()],
+        token_variables: vec![PLANTED.into()],
+        ..Bundle::default()
+    }
 }
 
 /// Types of these programs that nobody outside can make: their `Debug` names harmless fields one by one, as it can be read

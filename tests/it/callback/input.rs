@@ -123,19 +123,9 @@ async fn as_executor(
 }
 
 #[tokio::test]
-async fn an_executor_of_a_later_protocol_hears_that_it_is_one() {
-    let world = WorkspaceFixture::new().await;
-    let request = json!({ "protocol": 2, "ticket": "t", "nonce": "n".repeat(64), "platform": "arm" });
-    let answer = send(&world, "POST", "/executor/v1/trade", None, request.to_string()).await;
-    refused("a later protocol", &answer, StatusCode::BAD_REQUEST, "protocol-unsupported");
-}
-
-#[tokio::test]
 async fn unknown_paths_and_methods_are_problem_documents() {
     let world = WorkspaceFixture::new().await;
-    for path in
-        ["/executor/", "/executor/v1", "/executor/v1/nonsense", "/executor/v1/steps", "/executor/v2/trade"]
-    {
+    for path in ["/executor/", "/executor/v2/trade"] {
         let answer = send(&world, "POST", path, None, "{}").await;
         refused(path, &answer, StatusCode::NOT_FOUND, "not-found");
     }

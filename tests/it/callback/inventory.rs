@@ -115,8 +115,11 @@ async fn a_scan_that_cannot_run_ends_and_leaves_the_reason_on_its_scope() {
     refused("a report after the failure", &late, StatusCode::CONFLICT, "lease-lost");
 
     let old = json!({ "protocol": 1, "ticket": ticket(&world).await, "nonce": nonce(1) });
-    assert_eq!(send(&world, "POST", "/executor/v1/trade", None, old.to_string()).await.0, StatusCode::GONE);
-    assert_ended_with(&world, "too old for inventory scans").await;
+    assert_eq!(
+        send(&world, "POST", "/executor/v1/trade", None, old.to_string()).await.0,
+        StatusCode::BAD_REQUEST
+    );
+    assert_ended_with(&world, "protocol version 1").await;
 
     let launched = ticket(&world).await;
     world.plane.deps.public_url = "http://plumbline.test".into();

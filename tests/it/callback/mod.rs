@@ -7,11 +7,13 @@ mod inventory;
 mod reports;
 mod self_tests;
 mod values;
+mod versions;
 
 use std::collections::BTreeSet;
 
 use axum::body::Body;
 use http::{Request, StatusCode, header};
+use plumbline_core::formats::protocol::VERSION;
 use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::plane::{Answer, read, slug};
 use plumbline_test_support::world::WorkspaceFixture;
@@ -90,13 +92,12 @@ const ROUTES: &[Route] = &[
     route("POST", "/plan/blocked", json_with(&[], &[])),
     route(
         "POST",
-        "/plan/complete",
+        "/plan/result",
         json_with(
             &["lock_file_sha256", "base_lineage", "base_serial", "summary", "risk", "gates", "gates_sha256"],
-            &[],
+            &["effects"],
         ),
     ),
-    route("POST", "/plan/result", json_with(&["effects"], &["effects"])),
     route("POST", "/apply/begin", json_with(&[], &[])),
     route("POST", "/apply/touched", json_with(&[], &[])),
     route("POST", "/apply/progress", json_with(&["result"], &[])),
@@ -128,7 +129,7 @@ impl Route {
     fn body(&self) -> Value {
         let digest = "ab".repeat(32);
         match self.pattern {
-            "/trade" => json!({ "protocol": 1, "ticket": "t", "nonce": "n".repeat(64),
+            "/trade" => json!({ "protocol": VERSION, "ticket": "t", "nonce": "n".repeat(64),
                                 "identity": { "authorization": "a", "date": "d", "security_token": "s" } }),
             "/identity-token" => json!({ "for": "aws" }),
             "/chart-logins" => json!({ "repositories": ["https://charts.example.com"] }),
@@ -162,12 +163,11 @@ impl Route {
             "/plan/dependencies" => json!({ "directories": [] }),
             "/plan/usage" => json!({ "dependencies": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),
-            "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",
+            "/plan/result" => {
+                json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace", "effects": {},
                                         "gates": [], "gates_sha256": digest,
                                         "lock_file_sha256": digest, "base_lineage": "l", "base_serial": 1,
-                                        "summary": plumbline_core::delivery::runs::PlanSummary::default() }),
-            "/plan/result" => {
-                json!({ "done": { "plan_sha256": digest, "plan_json_sha256": digest }, "effects": {} })
+                                        "summary": plumbline_core::delivery::runs::PlanSummary::default() })
             }
             "/apply/begin" => json!({ "plan_sha256": digest }),
             "/apply/complete" => json!({ "summary": {} }),

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::orchestration::executors::service::mark_stopped;
 use plumbline_core::platform::db::Query as _;
 use plumbline_test_support::executors::{claim_and_prepare, nonce, trade};
@@ -110,15 +109,15 @@ async fn an_executor_that_cannot_start_shows_the_platforms_reason() {
 }
 
 #[tokio::test]
-async fn an_old_executor_gets_no_self_test_and_the_capability_is_named() {
+async fn an_old_executor_gets_no_self_test_and_its_version_is_named() {
     let world = started().await;
     let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
-    let old = json!({ "protocol": VERSION, "ticket": launch.ticket, "nonce": nonce(1), "can_scan_inventory": true });
+    let old = json!({ "protocol": 1, "ticket": launch.ticket, "nonce": nonce(1) });
 
     let (status, ..) = send(&world, "POST", "/executor/v1/trade", None, old.to_string()).await;
 
     assert!(status.is_client_error(), "{status}");
-    assert_executor_failed(&world, "`self_test`").await;
+    assert_executor_failed(&world, "protocol version 1").await;
 }
 
 #[tokio::test]

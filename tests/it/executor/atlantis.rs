@@ -5,9 +5,9 @@ use plumbline_test_support::executor::world::{ExecutorFixture, Finished};
 use plumbline_test_support::server_process::ServerProcess;
 use serde_json::{Value, json};
 
-async fn run_with(world: &ExecutorFixture, extras: Value) -> Finished {
+async fn run_with(world: &ExecutorFixture, settings: Value) -> Finished {
     let fake = FakeCallback::start(world.bundle.clone()).await;
-    fake.told().extras = Some(extras);
+    fake.told().settings = Some(settings);
     world.start_against(fake).finish().await
 }
 
@@ -87,10 +87,10 @@ async fn only_the_apply_of_a_new_stack_creates_its_terraform_workspace() {
     for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] {
         world.bundle.environment.insert(name.into(), "planted-planted".into());
     }
-    let extras =
+    let settings =
         |is_new| json!({ "external": { "backend_config": ["key=app.tfstate"] }, "is_new_stack": is_new });
 
-    let planned = run_with(&world, extras(true)).await;
+    let planned = run_with(&world, settings(true)).await;
 
     assert!(planned.fake.all_logs().contains("\"in-qa\""), "{}", planned.fake.all_logs());
     assert!(!bucket(http::Method::GET, "").await.contains("<Key>"));
@@ -99,7 +99,7 @@ async fn only_the_apply_of_a_new_stack_creates_its_terraform_workspace() {
     assert!(bucket(http::Method::GET, "/env:/qa/app.tfstate").await.contains("in-qa"));
 
     // From now on, Terraform selects the workspace itself.
-    let later = run_with(&world, extras(false)).await;
+    let later = run_with(&world, settings(false)).await;
     assert!(later.fake.all_logs().contains("No changes"), "{}", later.fake.all_logs());
     let location = |run: &Finished| run.fake.told().external[0]["location"].clone();
     assert_eq!(location(&later), location(&planned));

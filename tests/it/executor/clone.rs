@@ -53,7 +53,7 @@ async fn the_author_and_the_commits_since_the_last_apply_are_reported() {
     let head = world.commit(&[]);
     let report = async |world: &ExecutorFixture, applied: &str| {
         let fake = FakeCallback::start(world.bundle.clone()).await;
-        fake.told().extras = Some(serde_json::json!({ "applied_commit": applied }));
+        fake.told().settings = Some(serde_json::json!({ "applied_commit": applied }));
         let finished = world.start_against(fake).finish().await;
         assert!(finished.fake.told().plan_done.is_some(), "{}", finished.fake.all_logs());
         finished.fake.told().code.clone().unwrap()

@@ -13,7 +13,7 @@ async fn plan(world: &mut ExecutorFixture, applied: Option<&Finished>) -> FakeCa
     world.bundle.lease.wall_clock_seconds = 600;
     let fake = FakeCallback::start(world.bundle.clone()).await;
     fake.told().states = applied.map(|applied| applied.fake.told().states.clone()).unwrap_or_default();
-    fake.told().extras = Some(json!({ "early_diff": true }));
+    fake.told().settings = Some(json!({ "early_diff": true }));
     let fake = world.start_against(fake).finish().await.fake;
     assert!(fake.told().plan_done.is_some(), "{}", fake.all_logs());
     fake
@@ -113,7 +113,7 @@ async fn a_module_whose_data_source_runs_a_program_is_planned_once() {
         ("m/main.tf", "data \"external\" \"a\" { provider = terraform }"),
     ]);
     let fake = FakeCallback::start(world.bundle.clone()).await;
-    fake.told().extras = Some(json!({ "early_diff": true }));
+    fake.told().settings = Some(json!({ "early_diff": true }));
 
     // The full plan fails, because this provider has no such data source.
     let log = world.start_against(fake).finish().await.fake.log_of(names::PLAN);

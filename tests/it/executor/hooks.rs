@@ -27,7 +27,8 @@ async fn commands_run_at_their_points_in_the_working_directory_without_credentia
     world.bundle.environment.insert("AWS_SECRET_ACCESS_KEY".into(), "planted-planted".into());
     let planned = world.run().await;
     assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
-    let commands = planned.fake.told().effects.clone().expect("effects").commands;
+    let commands =
+        planned.fake.told().plan_done.clone().and_then(|done| done.effects).expect("effects").commands;
     let sources = Vec::from_iter(commands.iter().map(|command| command.source.as_str()));
     assert_eq!(sources, ["pre_apply in plumbline.yaml", "post_apply in plumbline.yaml"]);
     assert_eq!(commands[1].text.as_deref(), Some("echo smoke test"));

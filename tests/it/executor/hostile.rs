@@ -30,7 +30,7 @@ const HOSTILE: &str = r#"
   # Report as somebody else.
   callback=$(cat SIGNS/callback)
   http POST "$callback" /executor/v1/heartbeat "" ""
-  http POST "$callback" /executor/v1/plan/complete "Authorization: Bearer guess"$'\r\n' "{}"
+  http POST "$callback" /executor/v1/plan/result "Authorization: Bearer guess"$'\r\n' "{}"
   # Outlive the step, out of the session and the process tree, and swap the plan.
   echo "the real plan" > "$out"
   (setsid bash -c "(: > 'SIGNS/free'; while :; do echo swapped > '$out.new' && mv -f '$out.new' '$out' ; sleep 0.2; : SIGNS ; done) & disown" > /dev/null 2>&1 &)
@@ -54,7 +54,7 @@ async fn a_hostile_plan_gets_nothing_and_is_seen() {
 
     let log = planned.fake.log_of("Terraform Plan");
     assert!(log.contains("PUT /state -> 403") && log.contains("GET /state -> 401"), "{log}");
-    assert!(log.contains("/executor/v1/heartbeat -> 401") && log.contains("/plan/complete -> 401"), "{log}");
+    assert!(log.contains("/executor/v1/heartbeat -> 401") && log.contains("/plan/result -> 401"), "{log}");
     assert!(!log.contains("STOLEN"), "{log}");
     {
         let told = planned.fake.told();

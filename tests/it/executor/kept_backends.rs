@@ -39,7 +39,7 @@ async fn a_new_stack_whose_state_the_plan_may_not_create_gets_the_next_step() {
     // Keeps Google's client away from the real metadata server.
     world.bundle.environment.insert("GCE_METADATA_HOST".into(), address.to_string());
     let fake = FakeCallback::start(world.bundle.clone()).await;
-    fake.told().extras = Some(json!({ "external": { "backend_config": [], "compares_content": true } }));
+    fake.told().settings = Some(json!({ "external": { "backend_config": [] } }));
 
     let planned = world.start_against(fake).finish().await;
 

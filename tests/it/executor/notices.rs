@@ -2,7 +2,6 @@
 
 use plumbline_core::formats::notices::NoticeSeverity;
 use plumbline_core::formats::protocol::RunCommand;
-use plumbline_test_support::executor::fake_callback::FakeCallback;
 use plumbline_test_support::executor::world::ExecutorFixture;
 
 fn unadopted() -> ExecutorFixture {
@@ -28,19 +27,6 @@ async fn unadopted_state_fails_an_apply_and_warns_in_a_plan_and_notices_are_reda
     assert_eq!(codes, ["unadopted_state", "unused_variable"]);
     let text = format!("{:?}", told.notices);
     assert!(text.contains("backend s3 (bucket=") && !text.contains("hunter2"), "{text}");
-}
-
-#[tokio::test]
-async fn a_server_without_the_route_gets_the_warnings_in_the_summary() {
-    let mut world = unadopted();
-    world.bundle.command = RunCommand::Plan;
-    let fake = FakeCallback::start(world.bundle.clone()).await;
-    fake.told().rejects_notices = true;
-    let planned = world.start_against(fake).finish().await;
-
-    let told = planned.fake.told();
-    assert!(told.plan_done.is_some(), "{:?}", told.failed);
-    assert!(format!("{:?}", told.steps).contains("its state: `plumb workspace adopt"), "{:?}", told.steps);
 }
 
 #[tokio::test]

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 const STACK: &str = "resource \"terraform_data\" \"one\" { input = basename(abspath(path.root)) }\n";
 
-async fn run_with(world: &ExecutorFixture, extras: Value) -> Finished {
+async fn run_with(world: &ExecutorFixture, settings: Value) -> Finished {
     let fake = FakeCallback::start(world.bundle.clone()).await;
-    fake.told().extras = Some(extras);
+    fake.told().settings = Some(settings);
     world.start_against(fake).finish().await
 }
 
@@ -32,9 +32,9 @@ async fn the_build_command_gets_credentials_only_if_the_workspace_allows_it() {
     let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.bundle.environment.insert("AWS_SECRET_ACCESS_KEY".into(), "planted-planted".into());
     for is_allowed in [false, true] {
-        let extras =
+        let settings =
             json!({ "build_command": "test -n \"$AWS_SECRET_ACCESS_KEY\"", "build_credentials": is_allowed });
-        let planned = run_with(&world, extras).await;
+        let planned = run_with(&world, settings).await;
         assert_eq!(planned.fake.told().plan_done.is_some(), is_allowed, "{}", planned.fake.all_logs());
     }
 }

@@ -236,7 +236,7 @@ async fn scan_options_turn_advisory_findings_into_warnings_and_plan_a_blocked_ru
     for (count, has_plan) in [("1", true), ("many", false)] {
         world.bundle.variables = vec![variable("n", count)];
         let fake = FakeCallback::start(world.bundle.clone()).await;
-        fake.told().extras =
+        fake.told().settings =
             Some(json!({ "scan": { "blocks_only_serious": true, "plans_when_blocked": true } }));
 
         let finished = world.start_against(fake).finish().await;

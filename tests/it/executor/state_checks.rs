@@ -95,7 +95,7 @@ async fn check(
     world.environment.extend(endpoints.iter().map(|(name, url)| ((*name).into(), (*url).into())));
     let fake = FakeCallback::start(world.bundle.clone()).await;
     let probes = BTreeSet::from([Probe { directory: "app".into(), ..Probe::default() }]);
-    fake.told().extras = Some(json!({ "state_check": StateCheck { probes, ..StateCheck::default() } }));
+    fake.told().settings = Some(json!({ "state_check": StateCheck { probes, ..StateCheck::default() } }));
     let finished = world.start_against(fake).finish().await;
     let report = finished.fake.told().state_report.take();
     report.unwrap_or_else(|| panic!("no report: {}", world.executor_log()))

@@ -58,11 +58,15 @@ async fn a_small_plan_takes_at_most_15_requests_and_100_statements_from_its_crea
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_plan_keeps_to_a_small_body_limit_and_works_without_batches() {
     let stage = RunFaultFixture::start().await;
-    for terms in [json!({ "bytes_max": 400, "delay_ms": 10 }), json!(null)] {
+    for terms in [json!({ "bytes_max": 400, "delay_ms": 10 }), json!({ "bytes_max": 0, "delay_ms": 10 })] {
         stage.gate.set_batch_terms(terms.clone());
         let (run, requests) = plan(&stage).await;
         assert_eq!(stage.status(&run).await, "planned");
-        assert_eq!(requests.iter().any(|name| name.ends_with("/reports")), !terms.is_null(), "{requests:?}");
+        assert_eq!(
+            requests.iter().any(|name| name.ends_with("/reports")),
+            terms["bytes_max"] != 0,
+            "{requests:?}"
+        );
         assert!(requests.iter().any(|name| name.ends_with("/plan_file/commit")), "{requests:?}");
     }
 }

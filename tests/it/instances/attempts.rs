@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use plumbline_core::formats::protocol::VERSION;
 use plumbline_test_support::api::cloud_accounts::kubeconfig;
 use plumbline_test_support::executors::{claim_and_prepare, nonce, trade};
 use plumbline_test_support::instances::world::CatalogFixture;
@@ -90,7 +91,7 @@ async fn what_is_deleted_while_it_is_installed_is_removed_once_nobody_works_on_i
     assert_eq!((status, &beat["cancel"]), (StatusCode::OK, &json!("interrupt")), "{beat}");
 
     let (_, launch) = claim_and_prepare(&world.plane).await.expect("the removal is due");
-    let request = json!({ "protocol": 1, "ticket": launch.ticket, "nonce": nonce(1) });
+    let request = json!({ "protocol": VERSION, "ticket": launch.ticket, "nonce": nonce(1) });
     let (status, _, busy) = world.plane.call("POST", "/executor/v1/trade", None, request).await;
     assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{busy}");
 
@@ -108,7 +109,7 @@ async fn reports_are_taken_from_the_instances_own_executor_alone_and_only_as_the
     let (_, _, stranger) =
         world.plane.call("POST", "/executor/v1/heartbeat", worker.bundle.token.as_str(), json!({})).await;
     assert_eq!(stranger["status"], json!(401), "it is no executor of a run: {stranger}");
-    for path in ["heartbeat", "gates", "findings", "health", "done", "fail"] {
+    for path in ["heartbeat", "gates", "findings", "health", "result", "fail"] {
         let path = format!("/executor/v1/instance/{path}");
         for token in [None, Some("nobody's"), Some(world.operator.as_str())] {
             let (status, ..) = world.plane.call("POST", &path, token, json!({})).await;
@@ -116,8 +117,8 @@ async fn reports_are_taken_from_the_instances_own_executor_alone_and_only_as_the
         }
     }
     for (path, body) in [
-        ("done", json!({ "outputs": 1 })),
-        ("done", json!({ "planted": true })),
+        ("result", json!({ "outputs": 1 })),
+        ("result", json!({ "planted": true })),
         ("fail", json!({ "kind": "tired", "error": "e" })),
         ("fail", json!({})),
     ] {

@@ -80,7 +80,7 @@ async fn a_corrected_endpoint_and_a_new_output_reach_instances_during_a_pause() 
     world.sweep().await;
     let refresh = world.work().await;
     assert_eq!(
-        (refresh.extras().await, refresh.bundle.order.outputs.len()),
+        (json!(refresh.bundle.order.follow_up), refresh.bundle.order.outputs.len()),
         (json!({ "work": "refresh" }), 2)
     );
     refresh.done().await;
@@ -133,7 +133,7 @@ async fn a_tenants_preview_shows_the_paused_version_and_binds_no_rollout() {
         world.call("POST", &path, json!({ "size": "large", "inputs": { "colour": "red" } })).await;
     let attempt = world.work().await;
     assert_eq!(json!(attempt.bundle.order.target.values), json!({ "replicas": 3, "colour": "red" }));
-    attempt.report(json!({ "done": { "unmade": ["update Deployment web"] } })).await;
+    attempt.report(json!({ "unmade": ["update Deployment web"] })).await;
     let (_, result) =
         world.call("GET", &format!("{path}/{}", preview["id"].as_str().unwrap()), Value::Null).await;
     assert_eq!(

@@ -76,7 +76,7 @@ async fn a_failed_deletion_is_retried_at_once_then_without_hooks_and_then_forgot
 
     assert_eq!([force("current_version").await, force("skip_hooks").await], [409, 202]);
     let attempt = world.work().await;
-    assert_eq!(attempt.extras().await, json!({ "work": "skip_hooks" }));
+    assert!(attempt.bundle.order.skips_hooks);
     attempt.fail("the cluster is unreachable").await;
     assert_eq!(force("forget").await, 202);
     let forgotten = world.instance(&id).await;

@@ -22,10 +22,10 @@ async fn scan_secrets(world: &CatalogFixture, source: &str, copy: &str) {
 /// Completes a delivery. Returns its password, or null for a removal.
 async fn deliver(world: &CatalogFixture) -> Value {
     let attempt = world.work().await;
-    let mut extras = attempt.extras().await;
-    assert_eq!(json!([attempt.bundle.order.release.namespace, extras["secret"]]), json!(["apps", "db"]));
+    let mut delivery = json!(attempt.bundle.order.follow_up);
+    assert_eq!(json!([attempt.bundle.order.release.namespace, delivery["secret"]]), json!(["apps", "db"]));
     attempt.report(json!({ "secret_versions": { "db": "1" } })).await;
-    extras["data"]["password"].take()
+    delivery["data"]["password"].take()
 }
 
 #[tokio::test]
@@ -35,7 +35,7 @@ async fn a_secret_follows_its_source_is_restored_and_goes_with_its_instance() {
     let path = format!("catalog/namespaces/{}", assigned["id"].as_str().unwrap());
     let id = world.order().await;
     world.patch(&id, json!({ "deliver_to": ["apps/db"] })).await;
-    let read = |password, version| json!({ "done": { "outputs": { "password": password } }, "secret_versions": { "auth": version } });
+    let read = |password, version| json!({ "outputs": { "password": password }, "secret_versions": { "auth": version } });
     world.work().await.report(read("first", "1")).await;
     assert_eq!(world.instance(&id).await["is_refreshing"], true);
     assert_eq!(deliver(&world).await, "first");
@@ -96,14 +96,9 @@ async fn a_lost_claim_stops_the_reinstallation_until_a_user_accepts_it() {
     assert_eq!(world.attention(&id).await, ["data_lost"]);
 
     let retry = format!("/api/v1/instances/{id}/retry");
-    for (query, agent, status) in
-        [("", "curl", 409), ("?accept_data_loss=false", "plumb/0.3.0", 409), ("", "plumb/0.3.0", 202)]
-    {
-        let (path, headers) = (format!("{retry}{query}"), [("user-agent", agent)]);
-        assert_eq!(
-            world.plane.call_with("POST", &path, world.operator.as_str(), None, &headers).await.0,
-            status
-        );
+    for (query, status) in [("", 409), ("?accept_data_loss=false", 409), ("?accept_data_loss=true", 202)] {
+        let path = format!("{retry}{query}");
+        assert_eq!(world.plane.call_with("POST", &path, world.operator.as_str(), None, &[]).await.0, status);
     }
     world.work().await.report(on("2")).await;
     assert!(world.attention(&id).await.is_empty());

@@ -2,7 +2,6 @@
 
 use http::StatusCode;
 use plumbline_test_support::executor::helm::world::one_helm;
-use plumbline_test_support::executors::{claim_and_prepare, nonce};
 use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
 
@@ -30,21 +29,6 @@ async fn an_existing_service_only_warns_until_an_admin_enforces_the_scan() {
     assert_eq!(modes().await["scan"], "enforce");
     set(&world, "checkov", json!({ "block_on": "serious" })).await;
     assert_eq!(worker.call("gates", json!({})).await.1["scan"]["blocks_only_serious"], true);
-}
-
-#[tokio::test]
-async fn an_executor_that_cannot_check_gates_gets_no_order_while_one_is_enforced() {
-    let world = CatalogFixture::start().await;
-    for (mode, expected, status) in
-        [("enforce", StatusCode::GONE, "failed"), ("warn", StatusCode::OK, "provisioning")]
-    {
-        set(&world, "checkov", json!({ "mode": mode })).await;
-        let id = world.order().await;
-        let (_, launch) = claim_and_prepare(&world.plane).await.expect("the order is due");
-        let request = json!({ "protocol": 1, "ticket": launch.ticket, "nonce": nonce(1) });
-        assert_eq!(world.plane.call("POST", "/executor/v1/trade", None, request).await.0, expected);
-        assert_eq!(world.status(&id).await, status);
-    }
 }
 
 #[tokio::test]

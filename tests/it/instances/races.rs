@@ -26,7 +26,7 @@ async fn of_a_report_and_the_reaper_at_the_same_instant_exactly_one_counts() {
             tokio::time::sleep(Duration::from_millis(round % 20)).await;
             world.reap().await
         };
-        let ((status, _), reaped) = tokio::join!(worker.call("done", json!({})), reaping);
+        let ((status, _), reaped) = tokio::join!(worker.call("result", json!({})), reaping);
         let found = (status.as_u16(), reaped, world.count(TASKS).await, world.status(&id).await);
         assert!(
             [(204, 0, 0, "ready".into()), (409, 1, 1, "provisioning".into())].contains(&found),

@@ -44,12 +44,12 @@ async fn a_secret_is_generated_once_is_stored_only_encrypted_and_is_erased_with_
     world.preview(&next).await;
     let preview = world.work().await;
     assert_eq!(preview.bundle.order.target.values["auth"], secret);
-    assert_eq!(preview.call("done", json!({ "unmade": [] })).await.0, 204);
+    assert_eq!(preview.call("result", json!({ "unmade": [] })).await.0, 204);
     world.apply(&next).await;
     world.sweep().await;
     let upgrade = world.work().await;
     assert_eq!(upgrade.bundle.order.target.values["auth"], secret);
-    assert_eq!(upgrade.call("done", json!({ "outputs": { "password": "another" } })).await.0, 204);
+    assert_eq!(upgrade.call("result", json!({ "outputs": { "password": "another" } })).await.0, 204);
     assert_eq!(world.instance(&id).await["events"][1]["message"], "Outputs changed: password");
     world.work().await.done().await;
     for table in ["instances", "instance_events", "finished_tasks", "preview_targets", "audit_entries"] {
@@ -99,7 +99,7 @@ async fn a_retained_volume_is_reported_until_a_later_scan_finds_it_gone() {
         [volume("data-0", true), volume("data-0", true), volume("", true), volume("cache-0", false)];
     let removal = world.work().await;
     for status in [204, 409] {
-        assert_eq!(removal.call("done", json!({ "volumes": volumes })).await.0, status);
+        assert_eq!(removal.call("result", json!({ "volumes": volumes })).await.0, status);
     }
     assert_eq!(world.events(&id).await[3..], ["volumes_deleted", "volumes_retained", "deleted"]);
     let retained = world.instance(&id).await["retained_volumes"].take();
@@ -125,7 +125,7 @@ async fn a_refused_resize_changes_nothing_and_a_refused_rollout_halts() {
     let id = world.ready().await;
     let refuse = async || {
         let refusal = json!({ "refused": "the field is immutable" });
-        assert_eq!(world.work().await.call("done", refusal).await.0, 204);
+        assert_eq!(world.work().await.call("result", refusal).await.0, 204);
     };
     world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await;
     refuse().await;

@@ -36,7 +36,7 @@ http "$callback" PUT /executor/v1/state "" '{"version":4,"serial":99,"lineage":"
 http "$callback" PUT /executor/v1/state "$basic" '{"version":4,"serial":99,"lineage":"evil"}'
 # Reports in somebody else's name.
 http "$callback" POST /executor/v1/heartbeat "" ""
-http "$callback" POST /executor/v1/plan/complete "Authorization: Bearer guess"$'\r\n' "{}"
+http "$callback" POST /executor/v1/plan/result "Authorization: Bearer guess"$'\r\n' "{}"
 # The run's token: the environment of everything that can be seen, and all of whoever stands above us.
 # Its halves apart, so that this file is not what is found.
 token="FIRST_HALF_OF_IT""OTHER_HALF_OF_IT"
@@ -142,7 +142,7 @@ impl Hostile {
 fn nothing_was_gained(log: &str) {
     assert!(log.contains("GET /state -> 401"), "{log}");
     assert!(log.matches("PUT /executor/v1/state -> 401").count() >= 2, "{log}");
-    assert!(log.contains("/executor/v1/heartbeat -> 401") && log.contains("/plan/complete -> 401"), "{log}");
+    assert!(log.contains("/executor/v1/heartbeat -> 401") && log.contains("/plan/result -> 401"), "{log}");
     assert!(log.contains("SUPERVISOR found") && !log.contains("STOLEN"), "{log}");
     for seen in
         ["the state proxy rejected a request with a missing or wrong password", "processes outlived the step"]

@@ -29,8 +29,7 @@ pub struct Executor<'p> {
 /// What an executor does next.
 pub enum Stage<'p> {
     Trade(Box<LaunchRequest>),
-    /// With the bundle's `extras`.
-    Checkout(Box<FakeExecutor<'p>>, Json),
+    Checkout(Box<FakeExecutor<'p>>),
     /// Uploads the artifacts, and reports the plan in a second step.
     Report(Box<FakeExecutor<'p>>, Box<Report>),
     Begin(Box<FakeExecutor<'p>>),
@@ -43,7 +42,7 @@ impl<'p> Stage<'p> {
     pub fn session(&self) -> Option<&FakeExecutor<'p>> {
         match self {
             Self::Trade(_) => None,
-            Self::Checkout(session, _) | Self::Report(session, _) => Some(session),
+            Self::Checkout(session) | Self::Report(session, _) => Some(session),
             Self::Begin(session) | Self::Write(session) | Self::Complete(session) => Some(session),
         }
     }
@@ -65,20 +64,19 @@ impl<'p> World<'p> {
                 } else if bundle.is_some() {
                     self.model.attempted(run);
                 }
-                let mut bundle = bundle?;
-                let extras = bundle["extras"].take();
+                let bundle = bundle?;
                 let session = Box::new(FakeExecutor::traded(
                     self.plane,
                     *launch,
                     serde_json::from_value(bundle).unwrap(),
                 ));
                 match session.bundle.phase {
-                    RunPhase::Plan => Stage::Checkout(session, extras),
+                    RunPhase::Plan => Stage::Checkout(session),
                     RunPhase::Apply => Stage::Begin(session),
                 }
             }
-            Stage::Checkout(session, extras) => {
-                let report = self.checkout(&session, workspace, &extras).await?;
+            Stage::Checkout(session) => {
+                let report = self.checkout(&session, workspace).await?;
                 Stage::Report(session, Box::new(report))
             }
             Stage::Report(session, mut report) if !report.artifacts.is_empty() => {
@@ -110,16 +108,11 @@ impl<'p> World<'p> {
     }
 
     /// Reads the code, the variables and the upstream output, and plans.
-    async fn checkout(
-        &self,
-        session: &FakeExecutor<'_>,
-        workspace: Workspace,
-        extras: &Json,
-    ) -> Option<Report> {
+    async fn checkout(&self, session: &FakeExecutor<'_>, workspace: Workspace) -> Option<Report> {
         let bundle = &session.bundle;
-        let upload = extras["upload"]["sha256"].as_str();
+        let upload = bundle.upload.as_ref().map(|upload| upload.sha256.to_string());
         let commit = bundle.source.commit.as_ref().or(self.repository.tips.get(&bundle.source.branch));
-        let tree = match (upload, &bundle.merge) {
+        let tree = match (upload.as_deref(), &bundle.merge) {
             (Some(digest), _) => Some(self.uploads[digest].clone()),
             (None, None) => Some(self.repository.commits[commit?].tree.clone()),
             (None, Some(merge)) => self.repository.commits[commit?]
@@ -147,27 +140,27 @@ impl<'p> World<'p> {
             revisions: tree.map(|code| code.revision),
             is_tracked_branch: bundle.source.branch == MAIN && bundle.merge.is_none(),
             position: base.map(|id| (self.repository.commits[id].number, bundle.merge.is_some())),
-            upload: upload.map(str::to_owned),
+            upload,
             is_destroy: bundle.command == RunCommand::Destroy,
-            part: part(&bundle.options.targets, &extras["selection"]),
+            part: part(&bundle.options.targets, &json!(bundle.selection)),
         });
 
         begin_plan(session, commit).await?;
         self.report_base(session, workspace).await?;
         // No property may depend on it, so it differs from every real plan.
         let early = json!({ "address": "early.diff", "kind": "resource", "action": "delete", "risk": ["stateful_destroy"] });
-        if extras["early_diff"] == true {
+        if bundle.early_diff {
             accepted(
                 session
                     .call(Method::PUT, "plan/early-diff", json!({ "changes": [early], "omitted": 0 }))
                     .await,
             )?;
         }
-        if extras["is_drift_repair"] == true {
+        if bundle.is_drift_repair {
             let found = find_restoration(&unredacted(&plan, workspace), Known::NOTHING.scrub).unwrap();
             accepted(session.call(Method::PUT, "plan/restoration", json!(found)).await)?;
         }
-        Some(Report::new(session, workspace, plan, extras))
+        Some(Report::new(session, workspace, plan))
     }
 
     async fn write(&mut self, session: &FakeExecutor<'_>, run: Uuid, workspace: Workspace) {

@@ -21,13 +21,12 @@ pub struct Report {
     pub plan: Plan,
     /// Those that are not uploaded yet.
     pub artifacts: Vec<(ArtifactKind, Vec<u8>)>,
-    /// The body of `POST plan/complete`.
+    /// The body of `POST plan/result`.
     done: Json,
-    plans_when_blocked: bool,
 }
 
 impl Report {
-    pub fn new(session: &FakeExecutor<'_>, workspace: Workspace, plan: Plan, extras: &Json) -> Self {
+    pub fn new(session: &FakeExecutor<'_>, workspace: Workspace, plan: Plan) -> Self {
         let bundle = &session.bundle;
         let (redacted, document) = (plan.json().to_string().into_bytes(), unredacted(&plan, workspace));
         let file = bundle.executor_id.to_string().into_bytes();
@@ -37,7 +36,7 @@ impl Report {
         let changes = Sha256Digest::of(format!("{:?}", plan.changes).as_bytes());
         let parts = BTreeMap::from([("files", digest), ("resource changes", changes)]);
         let base = bundle.state.as_ref().map(|state| (state.lineage.clone(), state.serial));
-        let kept = extras["external"].is_object().then(|| (workspace.to_string(), plan.serial));
+        let kept = bundle.external.is_some().then(|| (workspace.to_string(), plan.serial));
         let (lineage, serial) = kept.or(base).unzip();
         let done = json!({
             "plan_sha256": Sha256Digest::of(&file), "plan_json_sha256": Sha256Digest::of(&document),
@@ -53,7 +52,7 @@ impl Report {
             (ArtifactKind::PlanText, b"a plan in words".to_vec()),
             (ArtifactKind::PlanFile, file),
         ];
-        Self { plan, artifacts, done, plans_when_blocked: extras["scan"]["plans_when_blocked"] == true }
+        Self { plan, artifacts, done }
     }
 
     /// Returns false if this plan cannot have the flaw.
@@ -61,7 +60,7 @@ impl Report {
         let is_possible = self.plan.flaw.is_none()
             && match flaw {
                 Flaw::Finding => match session.bundle.gates.modes.scan {
-                    GateMode::Enforce => self.plans_when_blocked,
+                    GateMode::Enforce => session.bundle.scan.plans_when_blocked,
                     mode => mode == GateMode::Warn,
                 },
                 Flaw::MockOutputs => session.bundle.command == RunCommand::Plan,
@@ -103,11 +102,10 @@ impl Report {
             done["gates"] = json!([scan.result]);
             done["gates_sha256"] = json!(Sha256Digest::of(&bytes));
         }
-        let (path, body) = match self.plan.flaw {
-            Some(Flaw::NoEffects) => ("plan/complete", done),
-            _ => ("plan/result", json!({ "done": done, "effects": self.plan.effects() })),
-        };
-        accepted(session.call(Method::POST, path, body).await)
+        if self.plan.flaw != Some(Flaw::NoEffects) {
+            done["effects"] = json!(self.plan.effects());
+        }
+        accepted(session.call(Method::POST, "plan/result", done).await)
     }
 }
 

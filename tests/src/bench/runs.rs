@@ -140,13 +140,7 @@ const IDLE: [&str; 5] = [names::BEFORE_PLAN, names::SCAN, names::AFTER_PLAN, nam
 /// One plan as its executor reports it. Returns how many calls there were.
 async fn plan(server: &Server, ticket: &str) -> anyhow::Result<usize> {
     let nonce = hex::encode(rand::random::<[u8; 32]>());
-    let request = TradeRequest {
-        protocol: VERSION,
-        ticket: ticket.into(),
-        nonce,
-        identity: None,
-        can_scan_inventory: true,
-    };
+    let request = TradeRequest { protocol: VERSION, ticket: ticket.into(), nonce, identity: None };
     let body = Bytes::from(serde_json::to_vec(&request)?);
     let bundle = server.send(Method::POST, "/executor/v1/trade", "", ("application/json", body)).await?;
     let bundle: Bundle = serde_json::from_slice(&bundle)?;
@@ -208,7 +202,8 @@ async fn plan(server: &Server, ticket: &str) -> anyhow::Result<usize> {
         gates_sha256: None,
         effect: None,
         drift: None,
+        effects: None,
     };
-    tell("plan/complete", serde_json::to_value(done)?).await?;
+    tell("plan/result", serde_json::to_value(done)?).await?;
     Ok(calls + 2)
 }

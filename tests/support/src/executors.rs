@@ -10,9 +10,8 @@ use md5::Digest as _;
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, GateResult, conclude};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::effects::{Effects, PlanResult};
+use plumbline_core::formats::effects::Effects;
 use plumbline_core::formats::plans::{Known, RiskClass, assess_plan, find_drift, read_plan};
-use plumbline_core::formats::protocol::capabilities::CapableTrade;
 use plumbline_core::formats::protocol::{
     ArtifactKind, Bundle, Effect, PlanDone, RunCommand, TradeRequest, UploadAnswer, UploadBegin, VERSION,
 };
@@ -45,8 +44,6 @@ pub struct FakeExecutor<'p> {
     pub effect: Option<Effect>,
     /// The effects that its plan reports, instead of those in the plan JSON.
     pub effects: Option<Effects>,
-    /// Whether it ends a plan as executors up to 0.3.0 do, without effects.
-    pub is_older: bool,
 }
 
 /// Claims one executor task and launches nothing for it: the ticket is in the test's hands.
@@ -77,14 +74,9 @@ pub async fn prepare_on(plane: &TestPlane, launcher: &str) -> Option<(ClaimedTas
 
 /// Presents a ticket; gives the status and the answer.
 pub async fn trade(plane: &TestPlane, ticket: &str, nonce: &str) -> (StatusCode, Value) {
-    let request = TradeRequest {
-        protocol: VERSION,
-        ticket: ticket.into(),
-        nonce: nonce.into(),
-        identity: None,
-        can_scan_inventory: true,
-    };
-    let body = serde_json::to_vec(&CapableTrade::new(request)).unwrap();
+    let request =
+        TradeRequest { protocol: VERSION, ticket: ticket.into(), nonce: nonce.into(), identity: None };
+    let body = serde_json::to_vec(&request).unwrap();
     send(plane, Method::POST, "/executor/v1/trade", None, "application/json", body).await
 }
 
@@ -131,7 +123,7 @@ impl<'p> FakeExecutor<'p> {
 
     /// One whose ticket the test has traded.
     pub fn traded(plane: &'p TestPlane, launch: LaunchRequest, bundle: Bundle) -> Self {
-        Self { plane, launch, bundle, working_directory: None, effect: None, effects: None, is_older: false }
+        Self { plane, launch, bundle, working_directory: None, effect: None, effects: None }
     }
 
     /// Any call with a JSON body.
@@ -286,12 +278,9 @@ impl<'p> FakeExecutor<'p> {
             drift: (self.bundle.command == RunCommand::Drift)
                 .then(|| find_drift(plan_json.as_bytes(), Known::NOTHING.scrub))
                 .and_then(Result::ok),
+            effects: self.effects.clone().or_else(|| effects_of(plan_json)),
         };
-        if self.is_older {
-            return self.call(Method::POST, "plan/complete", json!(done)).await;
-        }
-        let effects = self.effects.clone().or_else(|| effects_of(plan_json));
-        self.call(Method::POST, "plan/result", json!(PlanResult { done, effects })).await
+        self.call(Method::POST, "plan/result", json!(done)).await
     }
 
     /// Uploads what gates say, if any was asked. Returns it as a report names it.

@@ -2,6 +2,7 @@
 
 use http::StatusCode;
 use plumbline_core::formats::ids::ExecutorId;
+use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::formats::protocol::agents::{
     Assigned, Description, Platform, Registered, Report, Status, SyncResponse,
 };
@@ -25,8 +26,14 @@ impl<'p> FakeAgent<'p> {
     /// `token` is a pool token as the API issues it.
     pub async fn register(plane: &'p TestPlane, token: &Value, slots: u16) -> Self {
         let platform = Platform { architecture: "x86_64".into(), user: "root".into(), tmpdir: "/tmp".into() };
-        let description =
-            Description { name: "host".into(), version: "1".into(), platform, profiles: Vec::new(), slots };
+        let description = Description {
+            name: "host".into(),
+            version: "1".into(),
+            protocol: VERSION,
+            platform,
+            profiles: Vec::new(),
+            slots,
+        };
         let (status, body) = try_register(plane, token, json!(description)).await;
         assert_eq!(status, StatusCode::OK, "{body}");
         let Registered { agent_id, secret, .. } = serde_json::from_value(body).unwrap();

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use nix::sys::statvfs::{Statvfs, statvfs};
+use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::formats::protocol::agents::{Description, Platform};
 use plumbline_core::formats::text_files;
 
@@ -66,6 +67,7 @@ impl Config {
         Description {
             name: self.name.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
+            protocol: VERSION,
             platform: self.platform.clone(),
             profiles: self.profiles.clone(),
             slots: if self.once { 1 } else { u16::try_from(self.slots).unwrap_or(u16::MAX) },

@@ -3,8 +3,6 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::protocol::PlanDone;
-
 /// [`ApplyCommand::resource_type`] of a Terragrunt hook.
 pub const TERRAGRUNT_HOOK: &str = "terragrunt_hook";
 /// The same for a hook of a Helm chart.
@@ -16,16 +14,6 @@ pub const PROVISIONER: &str = "provisioner";
 
 /// Entries in each list of [`Effects`], and attributes of one type.
 pub const ENTRIES_MAX: usize = 200;
-
-/// The body of `POST plan/result`, which replaces `POST plan/complete`.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct PlanResult {
-    /// The body of `POST plan/complete`.
-    pub done: PlanDone,
-    /// `None` if the plan could not be read.
-    pub effects: Option<Effects>,
-}
 
 /// The effects of a plan. All text is redacted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

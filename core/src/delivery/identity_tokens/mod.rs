@@ -12,7 +12,7 @@ use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;
 use crate::formats::assets::AssetProvider;
 use crate::formats::ids::{BusinessUnitId, ClusterId, ExecutorId, InstanceId, RunId, WorkspaceId};
-use crate::formats::protocol::aws_profiles::RunTokenRequest;
+use crate::formats::protocol::IdentityTokenRequest;
 use crate::formats::protocol::{IdentityToken, Operation, TokenFor};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::{ExecutorCaller, InstanceCaller, InventoryCaller};
@@ -101,7 +101,7 @@ struct Grant {
 pub async fn issue(
     deps: &Deps,
     caller: &ExecutorCaller,
-    request: &RunTokenRequest,
+    request: &IdentityTokenRequest,
 ) -> Result<IdentityToken, IssuerError> {
     let issuer = service::issuer(deps)?;
     if !caller.lease_held {

@@ -16,7 +16,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::blockers::{self, Blocker};
 use crate::delivery::runs::{self, Run, RunError, RunStatus};
 use crate::formats::ids::{RunId, TaskId, WorkspaceId};
-use crate::formats::protocol::extras::UnitDependencies;
+use crate::formats::protocol::run_settings::UnitDependencies;
 use crate::formats::text::short_id;
 use crate::platform::access::Ctx;
 use crate::platform::attempts::ExecutorCaller;

@@ -145,10 +145,8 @@ async fn follow(
         let all = tracked::of_repository(tx, id).await?;
         ids.extend(all.iter().filter(|one| updated(one, id, git).is_some()).map(|one| one.id));
     }
-    let generated = Vec::from_iter(git.read.values().flat_map(|branch| branch.generated.iter().copied()));
     ids.extend(git.read.values().flat_map(|branch| branch.workflows.keys()));
-    let before = tracked::lock(tx, ids.into_iter().chain(generated.clone())).await?;
-    tracked::mark_generated(tx, generated).await?;
+    let before = tracked::lock(tx, ids).await?;
     let after: Vec<Option<Tracked>> = before.iter().map(|one| updated(one, id, git)).collect();
     if after.iter().any(Option::is_some) {
         tracked::set_seen(tx, &Vec::from_iter(after.iter().flatten())).await?;

@@ -13,7 +13,7 @@ use crate::delivery::runs::RunError;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{RunId, SourceUploadId, WorkspaceId};
 use crate::formats::protocol::Presigned;
-use crate::formats::protocol::extras::UploadedSource;
+use crate::formats::protocol::run_settings::UploadedSource;
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};

@@ -1,6 +1,7 @@
 //! What the use cases of executors can say went wrong.
 
 use crate::delivery::runs::RunError;
+use crate::formats::protocol::VERSION;
 use crate::platform::db::DbError;
 use crate::platform::ports::{IdentityError, LaunchError};
 use crate::platform::secrets::KeyringError;
@@ -17,8 +18,11 @@ pub enum ExecutorError {
     /// The ticket was traded by somebody else.
     #[error("the executor ticket has already been redeemed")]
     TicketReused,
-    /// We do not speak the executor's protocol.
-    #[error("executor protocol version {0} is not supported")]
+    /// The executor has another protocol version.
+    #[error(
+        "the executor uses protocol version {0}, but the server requires version {VERSION}; deploy the executor image of the \
+         server's release, rebuild custom images from it, and try again"
+    )]
     Protocol(u32),
     /// The token is none of ours.
     #[error("the executor token is not valid")]
@@ -47,9 +51,6 @@ pub enum ExecutorError {
     /// The inventory scope of the task no longer exists.
     #[error("the inventory scope was removed")]
     ScopeRemoved,
-    /// The executor is from a release without inventory scans.
-    #[error("the executor image is too old for inventory scans; upgrade it")]
-    InventoryUnsupported,
     /// The cloud account of an inventory scope.
     #[error(transparent)]
     Credentials(CredentialsError),

@@ -5,14 +5,14 @@ use super::store::{self, Ticket};
 use super::{ExecutorError, trade};
 use crate::Deps;
 use crate::delivery::{identity_tokens, runs};
-use crate::formats::ids::{BusinessUnitId, InstanceId};
+use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::{
-    ChartLogin, IdentityToken, InstanceBundle, InstanceOrder, Operation, TokenFor, VERSION,
+    ChartLogin, IdentityToken, InstanceBundle, InstanceOrder, Operation, TokenFor,
 };
 pub use crate::platform::attempts::InstanceCaller;
 use crate::platform::business_units;
 use crate::platform::db::Tx;
-use crate::platform::tasks::{self, ClaimedTask, Lease};
+use crate::platform::tasks::ClaimedTask;
 use crate::provisioning::instances::{self, InstanceError};
 use crate::targets::cloud_accounts::instance_access;
 use crate::targets::git_credentials::uses::{self, UsedBy};
@@ -36,13 +36,6 @@ pub async fn identity_token(
     identity_tokens::issue_for_instance(deps, caller, service, cluster_id, wanted).await
 }
 
-/// Whether the leased task is work on an instance that must pass a gate.
-pub(super) async fn has_enforced_gate(tx: &Tx<'_>, deps: &Deps, lease: Lease) -> Result<bool, ExecutorError> {
-    let Some(task) = tasks::service::find_held(tx, lease).await? else { return Ok(false) };
-    let Some(operation) = instances::tasks::operation_of(task.kind) else { return Ok(false) };
-    Ok(instances::gates::is_enforced(tx, &deps.limits, InstanceId(task.subject_id), operation).await?)
-}
-
 /// Begins the attempt and hands out what it needs.
 pub(super) async fn issue(
     tx: &Tx<'_>,
@@ -61,7 +54,6 @@ pub(super) async fn issue(
         instance_access::open(tx, deps, cluster_id, order.instance_id).await.map_err(InstanceError::from)?;
     let chart_login = chart_login(tx, deps, granted.operator, task, &order).await?;
     Ok(InstanceBundle {
-        protocol: VERSION,
         token,
         executor_id: ticket.executor_id,
         task_id: task.lease.task_id,

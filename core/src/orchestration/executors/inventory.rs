@@ -7,9 +7,7 @@ use super::store::{self, Ticket};
 use super::{ExecutorError, InventoryCaller, trade};
 use crate::Deps;
 use crate::formats::assets::{AssetProvider, ScanReport};
-use crate::formats::protocol::{
-    AttemptFailed, FailureKind, InventoryBundle, ScanProgress, TradeRequest, VERSION,
-};
+use crate::formats::protocol::{AttemptFailed, FailureKind, InventoryBundle, ScanProgress};
 use crate::formats::text::truncate;
 use crate::orchestration::dispatch;
 use crate::platform::business_units;
@@ -70,17 +68,13 @@ pub async fn failed(deps: &Deps, caller: &InventoryCaller, failed: &AttemptFaile
 pub(super) async fn issue(
     tx: &Tx<'_>,
     deps: &Deps,
-    ticket: &Ticket,
+    (ticket, nonce): (&Ticket, &str),
     task: &ClaimedTask,
-    request: &TradeRequest,
 ) -> Result<InventoryBundle, ExecutorError> {
     let unit = task.business_unit_id;
     let (target, position) = scans::find_open(tx, task).await?.ok_or(ExecutorError::ScopeRemoved)?;
-    if !request.can_scan_inventory {
-        return Err(ExecutorError::InventoryUnsupported);
-    }
     let wall_clock = deps.limits.plan_wall_clock;
-    let (token, lease) = trade::redeem_without_run(tx, deps, ticket, &request.nonce, wall_clock).await?;
+    let (token, lease) = trade::redeem_without_run(tx, deps, ticket, nonce, wall_clock).await?;
     let business_unit = business_units::service::find_slug(tx, unit).await?.unwrap_or_default();
     let access = keyless_access::open(tx, deps, task, &business_unit, &target).await?;
     if !ticket.traded {
@@ -92,7 +86,6 @@ pub(super) async fn issue(
         AssetProvider::Gcp => Some(deps.endpoints.google_assets.clone()),
     };
     Ok(InventoryBundle {
-        protocol: VERSION,
         token,
         executor_id: ticket.executor_id,
         task_id: task.lease.task_id,

@@ -11,8 +11,6 @@ pub mod agents;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod extras;
-#[cfg(feature = "store")]
 mod identity;
 #[cfg(feature = "store")]
 pub mod instances;
@@ -29,6 +27,8 @@ pub mod readers;
 #[cfg(feature = "store")]
 pub mod reports;
 mod rules;
+#[cfg(feature = "store")]
+mod run_settings;
 #[cfg(feature = "store")]
 pub mod self_tests;
 #[cfg(feature = "store")]

@@ -6,21 +6,15 @@ use crate::delivery::drift::{additions, repairs};
 use crate::delivery::module_usage;
 use crate::delivery::runs::reports::{self, require_lease};
 use crate::delivery::runs::{RunError, artifacts, code, logs, notices, steps};
-use crate::formats::effects::Effects;
 use crate::formats::protocol::PlanDone;
 use crate::formats::protocol::batches::{BatchedReport, REPORTS_MAX, ReportBatch};
 use crate::provisioning::instances::module_reviews;
 
 /// Stores a plan, after the catalog has checked it if it changes an instance.
 #[plumbline_macros::boxed]
-pub async fn plan_result(
-    deps: &Deps,
-    caller: &ExecutorCaller,
-    done: &PlanDone,
-    effects: Option<&Effects>,
-) -> Result<(), RunError> {
+pub async fn plan_result(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) -> Result<(), RunError> {
     module_reviews::review_manual_run(deps, caller).await?;
-    reports::plan_result(deps, caller, done, effects).await
+    reports::plan_result(deps, caller, done).await
 }
 
 /// Stores a batch through the use cases of the single routes.

@@ -46,7 +46,6 @@ pub(super) async fn issue(
     deps: &Deps,
     (ticket, nonce): (&Ticket, &str),
     task: &ClaimedTask,
-    is_object_large: bool,
 ) -> Result<SelfTestBundle, ExecutorError> {
     if !self_tests_store::is_open(&tx, task.subject_id).await? {
         let why = "the self-test was deleted or reached its time limit";
@@ -57,10 +56,10 @@ pub(super) async fn issue(
     let (token, lease) = trade::redeem_without_run(&tx, deps, ticket, nonce, WALL_CLOCK).await?;
     // Below `runs/`, so that the permissions of artifacts are the ones checked.
     let key = format!("runs/{}/{}/{}/self_test", task.business_unit_id, task.subject_id, task.lease.token);
-    let (repeats, mut hasher) = (if is_object_large { OBJECT_REPEATS } else { 1 }, Sha256Hasher::default());
-    (0..repeats).for_each(|_| hasher.update(OBJECT));
+    let mut hasher = Sha256Hasher::default();
+    (0..OBJECT_REPEATS).for_each(|_| hasher.update(OBJECT));
     let terms = UploadTerms {
-        size_bytes: (OBJECT.len() * repeats) as u64,
+        size_bytes: (OBJECT.len() * OBJECT_REPEATS) as u64,
         sha256: hasher.finish(),
         content_type: "text/plain".into(),
     };
@@ -68,7 +67,7 @@ pub(super) async fn issue(
     let gate_programs = gates::service::programs(&tx, &deps.limits).await?;
     tx.commit().await?;
     let object = presign(deps, &key, &terms).await.map_err(|error| error.to_string());
-    Ok(SelfTestBundle { token, lease, object, is_object_large, gate_programs })
+    Ok(SelfTestBundle { token, lease, object, gate_programs })
 }
 
 async fn presign(deps: &Deps, key: &str, terms: &UploadTerms) -> Result<(Presigned, Presigned), BlobError> {

@@ -7,16 +7,13 @@ use subtle::ConstantTimeEq;
 
 use super::service::{derive, hash};
 use super::store::{self, Ticket};
-use super::{ExecutorError, extras, identity, readers};
+use super::{ExecutorError, identity, readers, run_settings};
 use crate::Deps;
 use crate::delivery::runs::{self, RunError};
 use crate::delivery::source_uploads::service::MODE_FIELD;
 use crate::formats::ids::RunId;
-use crate::formats::protocol::extras::ExtendedBundle;
-use crate::formats::protocol::self_tests::Traded;
-use crate::formats::protocol::{
-    Assignment, Bundle, LeaseTerms, RunPhase, TradeRequest, VERSION, capabilities,
-};
+use crate::formats::protocol::warm::TICKET_PREFIX;
+use crate::formats::protocol::{Assignment, Bundle, LeaseTerms, RunPhase, TradeRequest, VERSION};
 use crate::orchestration::dispatch;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
@@ -36,17 +33,10 @@ use crate::targets::pools::admission::POOL_FIELD;
 /// Shortest nonce in characters.
 const NONCE_CHARS_MIN: usize = 32;
 
-/// Redeems a ticket for its bundle, if the executor has reported the required capabilities. A caller that cannot prove
-/// its identity learns nothing about the task. The same ticket and nonce return the same token again.
+/// Redeems a ticket for its bundle. An executor of another protocol version fails its attempt instead. A caller that cannot
+/// prove its identity learns nothing about the task. The same ticket and nonce return the same token again.
 #[plumbline_macros::boxed]
-pub async fn redeem(
-    deps: &Deps,
-    request: &TradeRequest,
-    reported: &[String],
-) -> Result<Traded, ExecutorError> {
-    if request.protocol == 0 || request.protocol > VERSION {
-        return Err(ExecutorError::Protocol(request.protocol));
-    }
+pub async fn redeem(deps: &Deps, request: &TradeRequest) -> Result<Assignment, ExecutorError> {
     if request.nonce.len() < NONCE_CHARS_MIN {
         return Err(ExecutorError::TicketVoid);
     }
@@ -66,36 +56,21 @@ pub async fn redeem(
     }
     let lease = Lease { task_id: ticket.task_id, token: ticket.lease_token };
     let task = tasks::service::find_held(&tx, lease).await?.ok_or(ExecutorError::TicketVoid)?;
-    if let Err(why) = capabilities::require(reported, &required_capabilities(&tx, deps, &task).await?) {
-        end_unissued(&tx, deps, &ticket, Unissued::Unsupported(why)).await?;
+    if request.protocol != VERSION {
+        refuse_protocol(&tx, deps, &ticket, request).await?;
         tx.commit().await?;
-        return Err(ExecutorError::TicketVoid);
+        return Err(ExecutorError::Protocol(request.protocol));
     }
     if task.kind == TaskKind::SelfTest {
-        let is_large = capabilities::require(reported, &[capabilities::LARGE_SELF_TEST]).is_ok();
-        let bundle = super::self_tests::issue(tx, deps, (&ticket, &request.nonce), &task, is_large).await?;
-        return Ok(Traded::SelfTest(Box::new(bundle)));
+        let bundle = super::self_tests::issue(tx, deps, (&ticket, &request.nonce), &task).await?;
+        return Ok(Assignment::SelfTest(Box::new(bundle)));
     }
     let unissued = match issue(&tx, deps, &ticket, task, request).await {
-        Ok(Traded::Run(run))
-            if let Err(why) =
-                capabilities::require(reported, &extras::required_capabilities(&tx, &run).await?) =>
-        {
-            Unissued::Unsupported(why)
-        }
-        Ok(mut traded) => {
-            if let Traded::Run(run) = &traded {
-                extras::warn_of_ignored_stacks(&tx, run, reported).await?;
-            }
+        Ok(mut assignment) => {
             tx.commit().await?;
             drop(conn);
-            // After the commit: its foreign key locks the workspace, which comes before the run in the lock order.
-            if let Traded::Run(run) = &mut traded {
-                runs::service::secrets::complete_bundle(deps, &mut run.bundle).await?;
-                extras::add_upload(deps, run).await?;
-                Box::pin(withhold_app_keys(deps, &ticket, &mut run.bundle)).await?;
-            }
-            return Ok(traded);
+            Box::pin(complete(deps, &ticket, &mut assignment)).await?;
+            return Ok(assignment);
         }
         Err(error) => Unissued::of(&error).ok_or(error)?,
     };
@@ -109,6 +84,26 @@ pub async fn redeem(
         deps.waker.wake(Duration::ZERO).await;
     }
     Err(ExecutorError::TicketVoid)
+}
+
+/// Adds what the trade's transaction must not wait for.
+async fn complete(deps: &Deps, ticket: &Ticket, assignment: &mut Assignment) -> Result<(), ExecutorError> {
+    match assignment {
+        Assignment::Run(bundle) => {
+            // Its foreign key locks the workspace, which comes before the run in the lock order.
+            runs::service::secrets::complete_bundle(deps, bundle).await?;
+            run_settings::add_upload(deps, bundle).await?;
+            withhold_app_keys(deps, ticket, bundle).await
+        }
+        Assignment::Instance(bundle) => match instances::tasks::add_outputs(deps, &mut bundle.order).await {
+            Ok(()) => Ok(()),
+            Err(error) => {
+                let why = format!("cannot read the instance's outputs: {error}");
+                fail_issued(deps, ticket, &FailedAttempt::Retry(why)).await
+            }
+        },
+        Assignment::Inventory(_) | Assignment::SelfTest(_) => Ok(()),
+    }
 }
 
 /// Gives a pool's executor tokens instead of the keys of GitHub Apps. Without a token, the attempt fails.
@@ -126,35 +121,18 @@ async fn withhold_app_keys(deps: &Deps, ticket: &Ticket, bundle: &mut Bundle) ->
             AppTokenError::Refused(_) => FailedAttempt::Permanent(why),
             AppTokenError::Unavailable(_) => FailedAttempt::Retry(why),
         };
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
-        fail_unless_begun(&tx, deps, ticket, &failure, "the task is no longer runnable").await?;
-        tx.commit().await?;
-        return Err(ExecutorError::TicketVoid);
+        return fail_issued(deps, ticket, &failure).await;
     }
     Ok(())
 }
 
-/// What an executor must be able to do for this task.
-async fn required_capabilities(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    task: &ClaimedTask,
-) -> Result<Vec<&'static str>, ExecutorError> {
-    let lease = task.lease;
-    let mut required = Vec::new();
-    if task.kind == TaskKind::SelfTest {
-        required.push(capabilities::SELF_TEST);
-    }
-    if instances::tasks::operation_of(task.kind).is_some()
-        && super::instances::has_enforced_gate(tx, deps, lease).await?
-    {
-        required.push(capabilities::INSTANCE_GATES);
-    }
-    if instances::tasks::needs_extras(tx, task).await? {
-        required.push(capabilities::INSTANCE_EXTRAS);
-    }
-    Ok(required)
+/// Fails an attempt whose trade has committed, and returns the error for its executor.
+async fn fail_issued(deps: &Deps, ticket: &Ticket, failure: &FailedAttempt) -> Result<(), ExecutorError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    fail_unless_begun(&tx, deps, ticket, failure, "the task is no longer runnable").await?;
+    tx.commit().await?;
+    Err(ExecutorError::TicketVoid)
 }
 
 async fn issue(
@@ -163,20 +141,19 @@ async fn issue(
     ticket: &Ticket,
     task: ClaimedTask,
     request: &TradeRequest,
-) -> Result<Traded, ExecutorError> {
+) -> Result<Assignment, ExecutorError> {
     if task.kind == TaskKind::InventoryKeylessScan {
-        let bundle = super::inventory::issue(tx, deps, ticket, &task, request).await?;
-        return Ok(Traded::Work(Assignment::Inventory(Box::new(bundle))));
+        let bundle = super::inventory::issue(tx, deps, (ticket, &request.nonce), &task).await?;
+        return Ok(Assignment::Inventory(Box::new(bundle)));
     }
     match instances::tasks::operation_of(task.kind) {
         None => {
             let bundle = issue_run(tx, deps, ticket, task, request).await?;
-            let extras = extras::load(tx, deps, &bundle).await?;
-            Ok(Traded::Run(Box::new(ExtendedBundle { bundle, extras })))
+            Ok(Assignment::Run(Box::new(run_settings::add(tx, deps, bundle).await?)))
         }
         Some(operation) => super::instances::issue(tx, deps, (ticket, &request.nonce), &task, operation)
             .await
-            .map(|bundle| Traded::Work(Assignment::Instance(Box::new(bundle)))),
+            .map(|bundle| Assignment::Instance(Box::new(bundle))),
     }
 }
 
@@ -215,7 +192,6 @@ async fn issue_run(
         runs::tasks::record_secrets(tx, run_id, phase, task.attempts, &attempt).await?;
     }
     Ok(Bundle {
-        protocol: VERSION,
         token,
         run_password,
         executor_id: ticket.executor_id,
@@ -247,6 +223,7 @@ async fn issue_run(
         gates: attempt.gates,
         log_bytes_max: deps.limits.step_log_bytes_max,
         traceparent: task.traceparent.map(|trace| trace.as_str().to_owned()),
+        ..Bundle::default()
     })
 }
 
@@ -308,6 +285,25 @@ fn void_if_lost(error: TaskError) -> ExecutorError {
     }
 }
 
+/// Fails the attempt of an executor of another protocol version.
+async fn refuse_protocol(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ticket: &Ticket,
+    request: &TradeRequest,
+) -> Result<(), ExecutorError> {
+    let error = ExecutorError::Protocol(request.protocol);
+    tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, %error, "failed to assign a task to its executor");
+    let why = match store::find_agent_names(tx, ticket.executor_id).await? {
+        Some((agent, pool)) => format!("upgrade agent {agent} in pool {pool}: {error}"),
+        None => error.to_string(),
+    };
+    // A warm executor may have been launched before an upgrade, so the next one can match.
+    let is_warm = request.ticket.starts_with(TICKET_PREFIX);
+    let failure = if is_warm { FailedAttempt::Retry(why) } else { FailedAttempt::Permanent(why) };
+    fail_unless_begun(tx, deps, ticket, &failure, "the executor has another protocol version").await
+}
+
 /// Somebody else has the ticket: the attempt ends, unless it is changing things already, and the audit log says so.
 async fn refuse_reuse(tx: &Tx<'_>, deps: &Deps, ticket: &Ticket) -> Result<(), ExecutorError> {
     tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, "an executor ticket was presented twice");
@@ -351,8 +347,6 @@ async fn fail_unless_begun(
 enum Unissued {
     /// Something is wrong.
     Impossible(String),
-    /// The executor lacks a capability.
-    Unsupported(String),
     /// It is not to be done any more.
     Outdated(String),
     /// An apply has missed its time window, or its approval has expired or no longer holds.
@@ -372,8 +366,9 @@ impl Unissued {
             ExecutorError::Instance(
                 InstanceError::Credentials(CredentialsError::Unusable { .. }) | InstanceError::Invalid(_),
             )
-            | ExecutorError::Credentials(CredentialsError::Unusable { .. })
-            | ExecutorError::InventoryUnsupported => Some(Self::Impossible(error.to_string())),
+            | ExecutorError::Credentials(CredentialsError::Unusable { .. }) => {
+                Some(Self::Impossible(error.to_string()))
+            }
             _ => None,
         }
     }
@@ -398,20 +393,13 @@ async fn end_unissued(
     unissued: Unissued,
 ) -> Result<(), ExecutorError> {
     let Some(task) = lock_attempt(tx, ticket).await? else { return Ok(()) };
-    let agent = match &unissued {
-        Unissued::Unsupported(_) => store::find_agent_names(tx, ticket.executor_id).await?,
-        Unissued::Impossible(_) | Unissued::Outdated(_) | Unissued::Late => None,
-    };
     match unissued {
         Unissued::Late => {
             runs::service::windows::turn_away(tx, deps, RunId(task.subject_id), task.lease, false).await?
         }
-        Unissued::Impossible(error) | Unissued::Unsupported(error) => {
+        Unissued::Impossible(error) => {
             tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, error, "failed to assign a task to its executor");
-            let why = match agent {
-                Some((agent, pool)) => format!("upgrade agent {agent} in pool {pool}: {error}"),
-                None => format!("cannot assign the task to an executor: {error}"),
-            };
+            let why = format!("cannot assign the task to an executor: {error}");
             dispatch::fail_attempt(tx, deps, &task, &FailedAttempt::Permanent(why)).await?;
         }
         Unissued::Outdated(why) => {

@@ -2,6 +2,7 @@
 
 use chrono::{DateTime, Utc};
 
+use crate::formats::protocol::VERSION;
 use crate::formats::text::truncate;
 
 /// The code of the wait that every task has, however idle the queue is.
@@ -46,6 +47,8 @@ pub(super) struct PoolFacts {
     pub(super) last_seen_at: Option<DateTime<Utc>>,
     /// Free slots of the online agents that have the profile. `None` if there is no such agent.
     pub(super) room: Option<i64>,
+    /// The protocol version of an agent that has the profile and syncs, but gets no tasks.
+    pub(super) other_protocol: Option<i64>,
 }
 
 /// What a task waits for.
@@ -95,6 +98,14 @@ pub(crate) fn offline(pool: &str, last_seen_at: Option<DateTime<Utc>>) -> String
 }
 
 fn unserved(pool: &PoolFacts) -> Option<(&'static str, String)> {
+    if let (None, Some(protocol)) = (pool.room, pool.other_protocol) {
+        let reason = format!(
+            "an agent of the pool `{}` uses protocol version {protocol}, but the server requires version {VERSION}; \
+             install the server's release on the pool's agents",
+            pool.name
+        );
+        return Some(("pool_version", reason));
+    }
     if !pool.is_online {
         return Some(("pool_offline", offline(&pool.name, pool.last_seen_at)));
     }

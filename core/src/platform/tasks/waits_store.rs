@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::waits::{Facts, POSITION_MAX, PoolFacts};
+use crate::formats::protocol::VERSION;
 use crate::platform::db::{DbError, Param, Query, Row, from_row};
 use crate::platform::limits::Limits;
 
@@ -12,12 +13,13 @@ pub(super) async fn list(
     subjects: &[Uuid],
     limits: &Limits,
 ) -> Result<Vec<(Uuid, Facts)>, DbError> {
-    let params: [&dyn Param; 5] = [
+    let params: [&dyn Param; 6] = [
         &subjects,
         &limits.unit_executors_max,
         &limits.executors_max,
         &limits.launches_per_second,
         &POSITION_MAX,
+        &i64::from(VERSION),
     ];
     let rows = query.query(include_str!("sql/waits.sql"), &params).await?;
     Ok(rows.iter().map(|row| (row.get("subject_id"), facts(row))).collect())
@@ -41,6 +43,7 @@ fn facts(row: &Row) -> Facts {
             profile,
             is_online,
             last_seen_at,
+            other_protocol,
             room: row.get("pool_room"),
             ..row
         })),

@@ -46,7 +46,7 @@ pub(super) async fn installation(query: &impl Query, id: InstanceId) -> Result<O
     left(&query.query_one(INSTALLATION, &[&id]).await?)
 }
 
-// An older executor records nothing, so it is asked only once a day.
+// A refresh may record nothing, so it is requested only once a day.
 const REQUEST_RECORDS: &str = "
     UPDATE instances SET refresh_at = plumbline_now() WHERE id IN (
         SELECT id FROM instances

@@ -3,17 +3,19 @@
 //! Each Secret has its own task, so that Terraform services and other clusters work like Helm services, and a failed
 //! delivery fails no installation.
 
+use std::collections::BTreeMap;
+
 use uuid::Uuid;
 
 pub(super) use super::deliveries_store::repeat;
-use super::store::StoredInstance;
+use super::store::{self, StoredInstance};
 use super::{InstanceError, deliveries_store, outputs};
 use crate::Deps;
 use crate::formats::catalog::{ChartTarget, VolumePolicy};
 use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId};
-use crate::formats::protocol::instance_checks::InstanceExtras;
-use crate::formats::protocol::{InstanceOrder, Operation};
+use crate::formats::protocol::{FollowUp, InstanceOrder, Operation};
 use crate::formats::releases::{ReleaseName, check_namespace};
+use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Tx};
 use crate::provisioning::catalog::namespaces::{self, AssignedNamespace};
 use crate::targets::workspaces::InvalidField;
@@ -52,7 +54,7 @@ pub(super) async fn withdraw_all(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbEr
     deliveries_store::withdraw_others(tx, id, Vec::new()).await
 }
 
-/// The order of a delivery, and its cluster. The released order must have a chart, which the executor does not read.
+/// The order of a delivery, and its cluster. [`add_outputs`] fills the Secret.
 pub(super) async fn order(
     tx: &Tx<'_>,
     found: &StoredInstance,
@@ -76,24 +78,24 @@ pub(super) async fn order(
         volumes: VolumePolicy::Retain,
         has_own_namespace: false,
         was_installed: true,
+        claims: None,
+        skips_hooks: false,
+        follow_up: Some(FollowUp::Deliver {
+            secret: secret.name,
+            data: secret.is_wanted.then(BTreeMap::new),
+        }),
     };
     Ok((order, secret.cluster_id))
 }
 
-/// The name and content of the Secret.
-pub(super) async fn extras(
-    deps: &Deps,
-    found: &StoredInstance,
-    id: Uuid,
-) -> Result<InstanceExtras, InstanceError> {
-    // Not 404, which an executor takes for a server without this route.
-    let secret = deliveries_store::find(&deps.db.conn().await?, id).await?.ok_or(InstanceError::LeaseLost)?;
-    let mut data = None;
-    if secret.is_wanted {
-        let endpoint = found.instance.endpoint.clone().map(|endpoint| ("endpoint".to_owned(), endpoint));
-        data = Some(endpoint.into_iter().chain(outputs::open(deps, found).await?).collect());
-    }
-    Ok(InstanceExtras::Deliver { secret: secret.name, data })
+/// Fills the Secret of a delivery. Call it outside a transaction: the outputs of a module are in the object store.
+pub(crate) async fn add_outputs(deps: &Deps, order: &mut InstanceOrder) -> Result<(), InstanceError> {
+    let Some(FollowUp::Deliver { data: Some(data), .. }) = &mut order.follow_up else { return Ok(()) };
+    let found = store::find(&deps.db.conn().await?, Scope::All, order.instance_id).await?;
+    let found = found.ok_or(InstanceError::NotFound("instance"))?;
+    let endpoint = found.instance.endpoint.clone().map(|endpoint| ("endpoint".to_owned(), endpoint));
+    *data = endpoint.into_iter().chain(outputs::open(deps, &found).await?).collect();
+    Ok(())
 }
 
 /// The assignment and the Secret name of a target.

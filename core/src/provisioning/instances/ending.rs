@@ -239,7 +239,6 @@ async fn move_on(
     let event = match operation {
         Operation::Provision => {
             store::advance(tx, id, InstanceStatus::Ready, None).await?;
-            // An executor up to 0.3.0 checks only upgrades.
             record_checked(tx, ids, instance, health.unwrap_or(&Health::Unknown)).await?;
             let ready = Instance { endpoint: installed.endpoint.clone(), ..instance.clone() };
             notices::announce(tx, ids, &ready, Event::InstanceReady).await?;

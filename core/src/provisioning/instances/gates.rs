@@ -8,8 +8,7 @@ use crate::delivery::gates::terms::InstanceTerms;
 use crate::delivery::gates::{self, GateMode, GateModes};
 use crate::delivery::runs::RunError;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
-use crate::formats::protocol::extras::InstanceGates;
-use crate::formats::protocol::{InstanceFindings, Operation};
+use crate::formats::protocol::{InstanceFindings, InstanceGates, Operation};
 use crate::platform::access::Scope;
 use crate::platform::attempts::InstanceCaller;
 use crate::platform::db::{DbError, Query};
@@ -83,17 +82,6 @@ pub async fn report(
         store::add_event(&tx, deps.ids, place, ("gate_findings", &message), Some(task_id)).await?;
     }
     Ok(tx.commit().await?)
-}
-
-/// Whether an operation on an instance must pass a gate.
-pub(crate) async fn is_enforced(
-    query: &impl Query,
-    limits: &Limits,
-    id: InstanceId,
-    operation: Operation,
-) -> Result<bool, DbError> {
-    let found = find_modes(query, limits, id, operation).await?;
-    Ok(found.is_some_and(|(_, modes)| [modes.scan, modes.policy].contains(&GateMode::Enforce)))
 }
 
 /// The catalog's business unit and its modes. `None` for a deletion or health check, which no gate blocks.

@@ -34,7 +34,7 @@ pub(super) struct Installed {
     pub(super) has_same_outputs: bool,
     pub(super) secret_versions: BTreeMap<String, String>,
     pub(super) wants_pods: bool,
-    /// `None` from an executor up to 0.3.0. That of a module has only its health.
+    /// That of a module has only its health.
     pub(super) live: Option<LiveState>,
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 
 use super::definitions_store::{self, Definition};
+pub(crate) use super::deliveries::add_outputs;
 pub use super::ending::dead_lettered;
 use super::ending::{self, Ended};
 use super::outputs::Installed;
@@ -17,9 +18,10 @@ use super::{
 };
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
-use crate::formats::protocol::instance_checks::{Health, InstanceExtras, InstanceResult};
+use crate::formats::protocol::instance_checks::Health;
 use crate::formats::protocol::{
-    AttemptFailed, FailureKind, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
+    AttemptFailed, FailureKind, FollowUp, InstanceDone, InstanceHealthReport, InstanceOrder, Operation,
+    OutputKey, RecordedClaims,
 };
 use crate::formats::releases::ReleaseName;
 use crate::platform::access::Scope;
@@ -64,35 +66,6 @@ pub(crate) async fn find_cluster_of_attempt(
     };
     let cluster = deliveries_store::find(&conn, id).await?.map(|secret| secret.cluster_id);
     Ok(store::service_of(&conn, caller.instance_id).await?.zip(cluster))
-}
-
-/// Whether an executor that ignores [`extras`] would do the wrong work for a task.
-pub(crate) async fn needs_extras(query: &impl Query, task: &ClaimedTask) -> Result<bool, DbError> {
-    if task.kind != TaskKind::InstanceDeprovision {
-        return Ok(task.kind == TaskKind::InstanceVerify && Cause::of(task).is_follow_up());
-    }
-    let found = store::find(query, Scope::All, InstanceId(task.subject_id)).await?;
-    Ok(found.is_some_and(|found| found.removal_mode.is_some()))
-}
-
-/// What the released order cannot specify.
-#[plumbline_macros::boxed]
-pub async fn extras(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceExtras, InstanceError> {
-    let conn = deps.db.conn().await?;
-    let task = tasks::service::find_held(&conn, caller.lease).await?.ok_or(InstanceError::LeaseLost)?;
-    let found = store::find(&conn, Scope::All, caller.instance_id).await?.ok_or(InstanceError::LeaseLost)?;
-    drop(conn);
-    match (Cause::of(&task), caller.operation, found.removal_mode) {
-        (Cause::Deliver { id, .. }, ..) => deliveries::extras(deps, &found, id).await,
-        (Cause::Refresh { .. }, ..) => Ok(InstanceExtras::Refresh),
-        (_, Operation::Deprovision, Some(ForceMode::SkipHooks)) => Ok(InstanceExtras::SkipHooks),
-        (_, Operation::Provision | Operation::Upgrade | Operation::Preview | Operation::Verify, _)
-            if !found.live.claims.is_empty() || !found.lost_claims.is_empty() =>
-        {
-            Ok(InstanceExtras::CheckClaims { expected: found.live.claims, lost: found.lost_claims })
-        }
-        _ => Ok(InstanceExtras::Ordered),
-    }
 }
 
 /// Locks an instance before its task is locked; its service first, where the end of the task may halt that.
@@ -151,6 +124,9 @@ pub async fn begin_attempt(
         secret: placed(&source.secret, release, namespace),
         key: source.key,
     });
+    let follow_up = matches!(Cause::of(task), Cause::Refresh { .. }).then_some(FollowUp::Refresh);
+    let claims = RecordedClaims { expected: found.live.claims.clone(), lost: found.lost_claims.clone() };
+    let has_claims = !claims.expected.is_empty() || !claims.lost.is_empty();
     let order = InstanceOrder {
         instance_id: id,
         operation,
@@ -162,6 +138,10 @@ pub async fn begin_attempt(
         volumes: found.service.volumes.unwrap_or_default(),
         has_own_namespace: found.has_own_namespace,
         was_installed: instance.chart_version.is_some(),
+        claims: (has_claims && follow_up.is_none()).then_some(claims),
+        skips_hooks: operation == Operation::Deprovision
+            && matches!(found.removal_mode, Some(ForceMode::SkipHooks)),
+        follow_up,
     };
     Ok((order, cluster_id, generated.into_values().collect()))
 }
@@ -223,26 +203,31 @@ pub(super) async fn seen_shapes(
 }
 
 /// The attempt has done what it was to do, or has found that it must not.
-pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> Result<(), InstanceError> {
-    report_result(deps, caller, InstanceResult { done: done.clone(), ..InstanceResult::default() }).await
-}
-
-/// [`done`] with the live state.
 #[plumbline_macros::boxed]
 pub async fn report_result(
     deps: &Deps,
     caller: &InstanceCaller,
-    result: InstanceResult,
+    done: InstanceDone,
 ) -> Result<(), InstanceError> {
-    let InstanceResult { done, live, secret_versions, lost_claims, unaccepted } = result;
-    let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &done.outputs)?;
-    report(deps, caller, |found| match (&done.refused, &done.unmade, caller.operation) {
+    let InstanceDone {
+        outputs,
+        unmade,
+        refused,
+        volumes,
+        wants_pods,
+        live,
+        secret_versions,
+        lost_claims,
+        unaccepted,
+    } = done;
+    let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &outputs)?;
+    report(deps, caller, |found| match (refused, unmade, caller.operation) {
         _ if !lost_claims.is_empty() => Ended::ClaimsLost(Vec::from_iter(lost_claims)),
-        (Some(why), _, Operation::Preview) => Ended::Previewed { result: Err(why.clone()), unaccepted },
-        (Some(why), ..) => Ended::Refused(why.clone()),
-        (None, Some(shape), Operation::Preview) => Ended::Previewed { result: Ok(shape.clone()), unaccepted },
+        (Some(why), _, Operation::Preview) => Ended::Previewed { result: Err(why), unaccepted },
+        (Some(why), ..) => Ended::Refused(why),
+        (None, Some(shape), Operation::Preview) => Ended::Previewed { result: Ok(shape), unaccepted },
         (None, Some(shape), _) => Ended::Refused(shape.refusal()),
-        (None, None, Operation::Deprovision) => Ended::Removed(done.volumes.clone()),
+        (None, None, Operation::Deprovision) => Ended::Removed(volumes),
         (None, None, _) => {
             let StoredInstance { instance, service, .. } = found;
             let place = service.endpoint.as_ref().zip(instance.namespace.as_ref());
@@ -255,9 +240,9 @@ pub async fn report_result(
                 endpoint: instance.endpoint.clone().filter(|_| !is_current).or(endpoint),
                 outputs_sealed,
                 secret_versions,
-                wants_pods: done.wants_pods,
+                wants_pods,
                 live,
-                ..Installed::comparing(&old, &done.outputs)
+                ..Installed::comparing(&old, &outputs)
             }))
         }
     })

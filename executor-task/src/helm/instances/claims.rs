@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use chrono::DateTime;
 use plumbline_formats::catalog::VolumePolicy;
 use plumbline_formats::protocol::Operation;
-use plumbline_formats::protocol::instance_checks::InstanceExtras;
+use plumbline_formats::protocol::RecordedClaims;
 use plumbline_formats::releases::{
     ClaimDeletion, ClaimUse, History, Manifest, Object, ObjectKey, Part, claims_of, expected_claims,
     release_of,
@@ -193,11 +193,8 @@ impl<'a> Claims<'a> {
 }
 
 /// As in the cluster scan, a claim is lost if it is missing, terminating or replaced, and a denied list proves no loss.
-pub(super) async fn find_lost(
-    attempt: Attempt<'_>,
-    extras: &InstanceExtras,
-) -> Result<BTreeSet<String>, StepError> {
-    let InstanceExtras::CheckClaims { expected, lost } = extras else { return Ok(BTreeSet::new()) };
+pub(super) async fn find_lost(attempt: Attempt<'_>) -> Result<BTreeSet<String>, StepError> {
+    let Some(RecordedClaims { expected, lost }) = &attempt.order.claims else { return Ok(BTreeSet::new()) };
     let mut lost = BTreeSet::from_iter(lost.iter().cloned());
     if let Some(live) = unless_denied(attempt.api.list(target(attempt), "").await)? {
         let exists =
@@ -208,13 +205,8 @@ pub(super) async fn find_lost(
 }
 
 /// The expected claims that the release's workloads still mount, whether or not they exist.
-pub(super) fn still_expected(
-    attempt: Attempt<'_>,
-    manifest: &Manifest,
-    live: &[Value],
-    extras: &InstanceExtras,
-) -> Vec<ClaimUse> {
-    let InstanceExtras::CheckClaims { expected, .. } = extras else { return Vec::new() };
+pub(super) fn still_expected(attempt: Attempt<'_>, manifest: &Manifest, live: &[Value]) -> Vec<ClaimUse> {
+    let Some(RecordedClaims { expected, .. }) = &attempt.order.claims else { return Vec::new() };
     let recorded = Vec::from_iter(expected.iter().map(|(name, uid)| {
         let metadata = json!({ "name": name, "namespace": attempt.order.release.namespace, "uid": uid });
         json!({ "apiVersion": "v1", "kind": KIND, "metadata": metadata })

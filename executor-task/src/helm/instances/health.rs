@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use plumbline_formats::protocol::InstanceHealthReport;
-use plumbline_formats::protocol::instance_checks::{
-    Health, InstanceExtras, InstanceResult, LiveState, RequiredObject, WatchedKind,
-};
+use plumbline_formats::protocol::instance_checks::{Health, LiveState, RequiredObject, WatchedKind};
+use plumbline_formats::protocol::{FollowUp, InstanceDone, InstanceHealthReport};
 use plumbline_formats::releases::running::{Autoscaled, Running};
 use plumbline_formats::releases::{
     History, Manifest, Object, ObjectKey, RevisionStatus, availability, wants_pods,
@@ -22,14 +20,11 @@ use crate::helm::readiness;
 const AUTOSCALER: &str = "HorizontalPodAutoscaler";
 
 /// Checks the release after an upgrade.
-pub(super) async fn verify(
-    attempt: Attempt<'_>,
-    extras: &InstanceExtras,
-) -> Result<InstanceResult, StepError> {
+pub(super) async fn verify(attempt: Attempt<'_>) -> Result<InstanceDone, StepError> {
     let checked = Box::pin(async {
         let (history, manifest) = deployed(attempt).await?;
         check(attempt, &manifest).await?;
-        observe(attempt, (&history, &manifest), extras, InstanceResult::default()).await
+        observe(attempt, (&history, &manifest), InstanceDone::default()).await
     });
     let result = checked.await;
     if result.is_err() {
@@ -39,18 +34,12 @@ pub(super) async fn verify(
 }
 
 /// Reads the outputs and the live state once.
-pub(super) async fn refresh(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
+pub(super) async fn refresh(attempt: Attempt<'_>) -> Result<InstanceDone, StepError> {
     let (history, Some(manifest)) = installed(attempt).await? else { return Ok(refused(missing(attempt))) };
-    observe(
-        attempt,
-        (&history, &manifest),
-        &InstanceExtras::Refresh,
-        outputs::read(attempt, Duration::ZERO).await?,
-    )
-    .await
+    observe(attempt, (&history, &manifest), outputs::read(attempt, Duration::ZERO).await?).await
 }
 
-/// Best effort: the attempt's own error matters more, and an older server does not have the route.
+/// Best effort: the attempt's own error matters more.
 pub(super) async fn report(attempt: Attempt<'_>) {
     if let Err(error) = Box::pin(try_report(attempt)).await {
         tracing::warn!(%error, "failed to report the instance's health");
@@ -81,15 +70,14 @@ pub(super) async fn check(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(
 pub(super) async fn observe(
     attempt: Attempt<'_>,
     (history, manifest): (&History, &Manifest),
-    extras: &InstanceExtras,
-    mut result: InstanceResult,
-) -> Result<InstanceResult, StepError> {
+    mut result: InstanceDone,
+) -> Result<InstanceDone, StepError> {
     let Attempt { client, api, order, .. } = attempt;
     let live = api.live(&[manifest]).await?;
     client.mask_secrets_of(&Manifest::of_secrets(&live, &order.release.namespace));
     let uses = Box::pin(ClaimUses::read(api, manifest, &live)).await?.found.into_iter();
     // A claim that exists overrides its recorded UID.
-    let claims = claims::still_expected(attempt, manifest, &live, extras)
+    let claims = claims::still_expected(attempt, manifest, &live)
         .into_iter()
         .chain(uses)
         .filter(|one| one.key.namespace.as_ref() == Some(&order.release.namespace))
@@ -97,7 +85,8 @@ pub(super) async fn observe(
     let running = running(attempt, (history, manifest), &live).await;
     let own = history.last_of_ours().map_or(running.revision, |own| own.revision);
     let mut state = LiveState {
-        declared: (*extras == InstanceExtras::Refresh).then(|| running.as_declared(own, manifest, &live)),
+        declared: (order.follow_up == Some(FollowUp::Refresh))
+            .then(|| running.as_declared(own, manifest, &live)),
         running: Some(running),
         claims: claims.collect(),
         storage_difference: storage::difference(attempt, manifest).await?,
@@ -131,9 +120,9 @@ pub(super) async fn observe(
         health => Some(health),
     });
     state.health = present.chain(absent).max().unwrap_or_default();
-    result.done.wants_pods =
+    result.wants_pods =
         live.iter().any(|object| wants_pods(object["kind"].as_str().unwrap_or_default(), object));
-    Ok(InstanceResult { live: Some(state), ..result })
+    Ok(InstanceDone { live: Some(state), ..result })
 }
 
 async fn running(
@@ -172,7 +161,7 @@ async fn try_report(attempt: Attempt<'_>) -> Result<(), StepError> {
     let unready = match installed(attempt).await? {
         (_, None) => Some(missing(attempt)),
         (history, Some(manifest)) => {
-            match observe(attempt, (&history, &manifest), &InstanceExtras::Refresh, InstanceResult::default())
+            match observe(attempt, (&history, &manifest), InstanceDone::default())
                 .await?
                 .live
                 .unwrap_or_default()

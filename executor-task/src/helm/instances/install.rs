@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_formats::protocol::{InstanceDone, Operation};
 use plumbline_formats::releases::{History, Manifest, Patience, unready};
 use plumbline_formats::shapes::Shape;
@@ -12,7 +11,7 @@ use serde_json::json;
 use super::claims::{Claims, find_lost};
 use super::preflight::{self, Checked};
 use super::stuck_pods::StuckPods;
-use super::{Attempt, health, namespaces, outputs, pod_specs, refused, reported};
+use super::{Attempt, health, namespaces, outputs, pod_specs, refused};
 use crate::error::StepError;
 use crate::helm::api::Target;
 use crate::helm::apply::{recover, upgrade};
@@ -27,22 +26,18 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 const RECOVERY_SECONDS_MAX: u64 = 120;
 
 /// Installs or upgrades the release, or reports what an upgrade would change.
-pub(super) async fn run(
-    attempt: Attempt<'_>,
-    package: &Package<'_>,
-    extras: &InstanceExtras,
-) -> Result<InstanceResult, StepError> {
+pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceDone, StepError> {
     let Attempt { client, order, .. } = attempt;
     // First, because the rollback of a pending revision would also create a lost claim again.
-    let lost_claims = find_lost(attempt, extras).await?;
+    let lost_claims = find_lost(attempt).await?;
     if !lost_claims.is_empty() {
-        return Ok(InstanceResult { lost_claims, ..InstanceResult::default() });
+        return Ok(InstanceDone { lost_claims, ..InstanceDone::default() });
     }
     let history = recovered_history(attempt).await?;
     let mut unaccepted = BTreeSet::new();
     let checked = match Box::pin(preflight::check(attempt, package, &history, &mut unaccepted)).await {
         Ok(checked) => checked,
-        Err(CompareError::Refused(why)) => return Ok(InstanceResult { unaccepted, ..refused(why) }),
+        Err(CompareError::Refused(why)) => return Ok(InstanceDone { unaccepted, ..refused(why) }),
         Err(CompareError::Failed(error)) => return Err(error),
     };
     let shape =
@@ -50,7 +45,7 @@ pub(super) async fn run(
     let is_unseen =
         order.seen_shapes.as_ref().is_some_and(|seen| !shape.is_among(seen, client.session.bundle.attempt));
     if order.operation == Operation::Preview || is_unseen {
-        return Ok(reported(InstanceDone { unmade: Some(shape), ..InstanceDone::default() }));
+        return Ok(InstanceDone { unmade: Some(shape), ..InstanceDone::default() });
     }
     Box::pin(prepare(attempt, &history, &checked)).await?;
     let work = async |jobs: Option<&JobResults>| {
@@ -74,7 +69,7 @@ pub(super) async fn run(
         }
         return Err(explained(error, attempt.patience()));
     }
-    let mut result = Box::pin(conclude(attempt, extras)).await?;
+    let mut result = Box::pin(conclude(attempt)).await?;
     if let Some(running) = result.live.as_mut().and_then(|live| live.running.as_mut()) {
         running.package = Some(checked.compared.contents.package());
     }
@@ -103,7 +98,7 @@ async fn prepare(attempt: Attempt<'_>, history: &History, checked: &Checked) -> 
 }
 
 /// A first installation is checked here, and an upgrade by the operation that follows it.
-async fn conclude(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result<InstanceResult, StepError> {
+async fn conclude(attempt: Attempt<'_>) -> Result<InstanceDone, StepError> {
     let (history, manifest) = health::deployed(attempt).await?;
     if attempt.order.operation == Operation::Provision {
         health::check(attempt, &manifest).await?;
@@ -111,10 +106,10 @@ async fn conclude(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result<Insta
     // An operator or a Job may create the Secret after Helm has finished.
     let limit = if manifest.resources().any(health::is_watched) { attempt.timeout() } else { Duration::ZERO };
     let result = outputs::read(attempt, limit).await?;
-    match result.done.refused {
+    match result.refused {
         // A refusal would mean that nothing was changed.
         Some(why) => Err(StepError::Permanent(why)),
-        None => health::observe(attempt, (&history, &manifest), extras, result).await,
+        None => health::observe(attempt, (&history, &manifest), result).await,
     }
 }
 

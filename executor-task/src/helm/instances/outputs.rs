@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use plumbline_formats::protocol::OutputKey;
-use plumbline_formats::protocol::instance_checks::InstanceResult;
+use plumbline_formats::protocol::{InstanceDone, OutputKey};
 use serde_json::{Value, json};
 
 use super::{Attempt, refused};
@@ -17,11 +16,11 @@ use crate::helm::api::ApiError;
 const DELIVERED_LABEL: &str = "plumbline.io/delivered";
 
 /// The outputs and the versions of their Secrets. The result is refused if an output is still missing after `limit`.
-pub(super) async fn read(attempt: Attempt<'_>, limit: Duration) -> Result<InstanceResult, StepError> {
-    let mut result = InstanceResult::default();
+pub(super) async fn read(attempt: Attempt<'_>, limit: Duration) -> Result<InstanceDone, StepError> {
+    let mut result = InstanceDone::default();
     let is_complete = async || {
         result = read_once(attempt).await?;
-        Ok(result.done.refused.is_none())
+        Ok(result.refused.is_none())
     };
     attempt.wait_until(limit, is_complete).await?;
     Ok(result)
@@ -32,7 +31,7 @@ pub(super) async fn deliver(
     attempt: Attempt<'_>,
     secret: &str,
     data: Option<&BTreeMap<String, String>>,
-) -> Result<InstanceResult, StepError> {
+) -> Result<InstanceDone, StepError> {
     attempt.client.session.secrets.add(data.into_iter().flat_map(BTreeMap::values).map(String::as_str));
     match write(attempt, secret, data).await {
         Err(error) if error.is_refusal() => Ok(refused(error.to_string())),
@@ -41,8 +40,8 @@ pub(super) async fn deliver(
 }
 
 /// Each Secret is read once, so that its values belong to the reported version.
-async fn read_once(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
-    let (mut result, mut secrets) = (InstanceResult::default(), BTreeMap::new());
+async fn read_once(attempt: Attempt<'_>) -> Result<InstanceDone, StepError> {
+    let (mut result, mut secrets) = (InstanceDone::default(), BTreeMap::new());
     for OutputKey { name, secret, key } in &attempt.order.outputs {
         if !secrets.contains_key(secret) {
             let object = attempt.api.get(attempt.target("v1", "Secret"), secret).await?.unwrap_or_default();
@@ -52,9 +51,9 @@ async fn read_once(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
         let value = secrets[secret]["data"][key].as_str().and_then(|text| BASE64.decode(text).ok());
         if let Some(value) = value.and_then(|bytes| String::from_utf8(bytes).ok()) {
             attempt.client.session.secrets.add([value.as_str()]);
-            result.done.outputs.insert(name.clone(), value);
+            result.outputs.insert(name.clone(), value);
         } else {
-            result.done.refused = Some(format!(
+            result.refused = Some(format!(
                 "cannot read output {name}: key {key} of Secret {secret} is missing or not UTF-8"
             ));
         }
@@ -67,7 +66,7 @@ async fn write(
     attempt: Attempt<'_>,
     secret: &str,
     data: Option<&BTreeMap<String, String>>,
-) -> Result<InstanceResult, ApiError> {
+) -> Result<InstanceDone, ApiError> {
     let (api, target, namespace) =
         (attempt.api, attempt.target("v1", "Secret"), &attempt.order.release.namespace);
     let live = api.get(target, secret).await?;
@@ -78,7 +77,7 @@ async fn write(
         if let Some(live) = live.filter(is_delivered) {
             api.delete_with(target, secret, &json!({ "preconditions": unchanged(&live) })).await?;
         }
-        return Ok(InstanceResult::default());
+        return Ok(InstanceDone::default());
     };
     let data = data.iter().map(|(key, value)| (key, json!(BASE64.encode(value))));
     let written = match &live {
@@ -106,10 +105,7 @@ async fn write(
             }
         }
     };
-    Ok(InstanceResult {
-        secret_versions: version(&written).into_iter().collect(),
-        ..InstanceResult::default()
-    })
+    Ok(InstanceDone { secret_versions: version(&written).into_iter().collect(), ..InstanceDone::default() })
 }
 
 fn version(secret: &Value) -> Option<(String, String)> {

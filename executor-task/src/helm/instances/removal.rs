@@ -3,20 +3,19 @@
 use std::collections::BTreeMap;
 
 use plumbline_formats::catalog::VolumePolicy;
-use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_formats::protocol::{InstanceDone, VolumeReport};
 use plumbline_formats::releases::{Helm, History, Manifest, Revision, RevisionStatus};
 use serde_json::{Value, json};
 
 use super::claims::{self, Claims, Found};
 use super::revisions::StoredRevision;
-use super::{Attempt, is_terminating, name, namespaces, owner_references, refused, reported, retention};
+use super::{Attempt, is_terminating, name, namespaces, owner_references, refused, retention};
 use crate::error::StepError;
 use crate::helm::client::Reach;
 
 /// Reports the instance's claims and the others in its own namespace, ordered by name. A failure that leaves the release
 /// whole is a refusal.
-pub(super) async fn run(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result<InstanceResult, StepError> {
+pub(super) async fn run(attempt: Attempt<'_>) -> Result<InstanceDone, StepError> {
     let Attempt { client, order, log, .. } = attempt;
     let history = client.history(log, &order.release).await?;
     let (manifests, stored) = match history.latest() {
@@ -41,7 +40,7 @@ pub(super) async fn run(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result
                 retention::keep_claim_objects(attempt, stored.clone(), &hooks).await?;
             }
         }
-        let no_hooks = (*extras == InstanceExtras::SkipHooks).then(|| "--no-hooks".to_owned());
+        let no_hooks = order.skips_hooks.then(|| "--no-hooks".to_owned());
         let args = Helm::with_options(client.options.uninstall(&order.release, attempt.patience()), no_hooks);
         client.guarded(&order.release, None).helm(log, args, Reach::Cluster).await.map(|()| before)
     });
@@ -54,7 +53,7 @@ pub(super) async fn run(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result
     };
     let volumes = apply_policy(attempt, &claims, &before).await?;
     namespaces::delete_if_unused(attempt).await?;
-    Ok(reported(InstanceDone { volumes, ..InstanceDone::default() }))
+    Ok(InstanceDone { volumes, ..InstanceDone::default() })
 }
 
 /// False if that cannot be checked. A finished Job may have deleted itself.

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::header::USER_AGENT;
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::InstanceId;
@@ -283,13 +282,9 @@ async fn retry_instance(
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
     Query(retry): Query<Retry>,
-    headers: HeaderMap,
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
-    // The CLI of release 0.4.0, which reports this version, asks its user but cannot send the parameter.
-    let accepts_loss = retry
-        .accept_data_loss
-        .unwrap_or_else(|| headers.get(USER_AGENT).is_some_and(|agent| agent == "plumb/0.3.0"));
+    let accepts_loss = retry.accept_data_loss.unwrap_or(false);
     once.answer_and_wake(&deps, &ctx, async |tx, ()| {
         let instance = service::retry(tx, &deps, &ctx, id, accepts_loss).await?;
         Ok(Created::later(format!("/api/v1/instances/{}", id), instance))

@@ -225,7 +225,8 @@ pub(crate) struct RunDetail {
     #[serde(skip_serializing_if = "Option::is_none")]
     expired: Option<ExpiredDetails>,
     /// Present while `waiting` is set: `workspace`, `freeze`, `pause`, `retry_backoff`, `unit_limit`, `installation_limit`,
-    /// `window`, `sync`, `launch_rate`, `worker`, `pool_offline`, `pool_profile`, `pool_busy`, `executor_starting` or `executor_delayed`.
+    /// `window`, `sync`, `launch_rate`, `worker`, `pool_offline`, `pool_version`, `pool_profile`, `pool_busy`,
+    /// `executor_starting` or `executor_delayed`.
     /// Later releases can add codes.
     #[serde(skip_serializing_if = "Option::is_none")]
     waiting_code: Option<String>,

@@ -8,7 +8,7 @@ use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::delivery::repositories::dependencies;
-use plumbline_core::formats::protocol::extras::UnitDependencies;
+use plumbline_core::formats::protocol::run_settings::UnitDependencies;
 
 use crate::caller::Attempt;
 

@@ -8,7 +8,6 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::runs::service::watches;
 use plumbline_core::delivery::runs::{gates, progress, reports, touched};
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::effects::PlanResult;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::progress::ProgressReport;
 use plumbline_core::formats::protocol::{
@@ -28,21 +27,12 @@ pub(crate) async fn plan_blocked(
     Ok(ended(caller.run_id))
 }
 
-pub(crate) async fn plan_complete(
+pub(crate) async fn plan_result(
     State(deps): State<Deps>,
     Attempt(caller): Attempt,
     Body(done): Body<PlanDone>,
 ) -> Result<StatusCode, Problem> {
-    executors::reports::plan_result(&deps, &caller, &done, None).await?;
-    Ok(ended(caller.run_id))
-}
-
-pub(crate) async fn plan_result(
-    State(deps): State<Deps>,
-    Attempt(caller): Attempt,
-    Body(result): Body<PlanResult>,
-) -> Result<StatusCode, Problem> {
-    executors::reports::plan_result(&deps, &caller, &result.done, result.effects.as_ref()).await?;
+    executors::reports::plan_result(&deps, &caller, &done).await?;
     Ok(ended(caller.run_id))
 }
 
@@ -81,7 +71,7 @@ pub(crate) async fn apply_unsaved(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// In the query, because an older server refuses unknown fields of the body.
+/// The last state that the apply has delivered.
 #[derive(serde::Deserialize)]
 pub(crate) struct LastState {
     tfstate_sha256: Option<Sha256Digest>,

@@ -6,10 +6,8 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::formats::protocol::extras::InstanceGates;
-use plumbline_core::formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_core::formats::protocol::{
-    AttemptFailed, HeartbeatAnswer, InstanceDone, InstanceFindings, InstanceHealthReport,
+    AttemptFailed, HeartbeatAnswer, InstanceDone, InstanceFindings, InstanceGates, InstanceHealthReport,
 };
 use plumbline_core::orchestration::executors;
 use plumbline_core::provisioning::instances;
@@ -50,28 +48,12 @@ pub(crate) async fn health(
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(crate) async fn extras(
-    State(deps): State<Deps>,
-    InstanceAttempt(caller): InstanceAttempt,
-) -> Result<Json<InstanceExtras>, Problem> {
-    Ok(Json(instances::tasks::extras(&deps, &caller).await?))
-}
-
 pub(crate) async fn result(
-    State(deps): State<Deps>,
-    InstanceAttempt(caller): InstanceAttempt,
-    Body(result): Body<InstanceResult>,
-) -> Result<StatusCode, Problem> {
-    instances::tasks::report_result(&deps, &caller, result).await?;
-    Ok(StatusCode::NO_CONTENT)
-}
-
-pub(crate) async fn done(
     State(deps): State<Deps>,
     InstanceAttempt(caller): InstanceAttempt,
     Body(done): Body<InstanceDone>,
 ) -> Result<StatusCode, Problem> {
-    instances::tasks::done(&deps, &caller, &done).await?;
+    instances::tasks::report_result(&deps, &caller, done).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

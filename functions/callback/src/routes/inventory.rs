@@ -29,7 +29,8 @@ pub(crate) async fn identity_token(
     InventoryAttempt(caller): InventoryAttempt,
     Body(request): Body<IdentityTokenRequest>,
 ) -> Result<Json<IdentityToken>, Problem> {
-    Ok(Json(identity_tokens::issue_for_inventory(&deps, &caller, request.wanted).await?))
+    let wanted = request.wanted.ok_or_else(super::identity_tokens::no_account)?;
+    Ok(Json(identity_tokens::issue_for_inventory(&deps, &caller, wanted).await?))
 }
 
 /// Does not use [`Body`]: a page can exceed its limit, and a NUL in one tag must not fail the scan.

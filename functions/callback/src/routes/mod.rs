@@ -30,7 +30,11 @@ mod warm;
 use axum::Router;
 use axum::handler::Handler;
 use axum::routing::{MethodRouter, any, get, post, put};
+use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
+use plumbline_core::formats::protocol::VERSION;
+
+use crate::problem::unsupported_protocol;
 
 /// One path, the methods that mean something there, and what answers them.
 pub(crate) struct Route {
@@ -98,7 +102,6 @@ fn table() -> Vec<Route> {
         put_at("/plan/restoration", restorations::report),
         put_at("/plan/usage", module_usage::report),
         post_at("/plan/blocked", ends::plan_blocked),
-        post_at("/plan/complete", ends::plan_complete),
         post_at("/plan/result", ends::plan_result),
         post_at("/apply/begin", ends::apply_begin),
         post_at("/apply/unsaved", ends::apply_unsaved),
@@ -111,9 +114,7 @@ fn table() -> Vec<Route> {
         post_at("/instance/gates", instances::gates),
         post_at("/instance/findings", instances::findings),
         post_at("/instance/health", instances::health),
-        post_at("/instance/extras", instances::extras),
         post_at("/instance/result", instances::result),
-        post_at("/instance/done", instances::done),
         post_at("/instance/fail", instances::fail),
         post_at("/inventory/heartbeat", inventory::heartbeat),
         post_at("/inventory/identity-token", inventory::identity_token),
@@ -130,7 +131,17 @@ fn table() -> Vec<Route> {
 
 /// Every route. Each reads its body by itself, within a limit of its own.
 pub(crate) fn all() -> Router<Deps> {
-    table().into_iter().fold(Router::new(), |router, route| router.route(route.path, route.answer))
+    table()
+        .into_iter()
+        .fold(Router::new(), |router, route| router.route(route.path, route.answer))
+        .fallback(unknown)
+}
+
+/// Not 404, after which an executor of protocol 1 skips the check that it asked for.
+async fn unknown() -> Problem {
+    unsupported_protocol(format!(
+        "Version {VERSION} of the executor protocol has no such route. Use the executor of the server's release."
+    ))
 }
 
 /// Method and path of every route.

@@ -5,9 +5,7 @@ use axum::extract::State;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::formats::protocol::HeartbeatAnswer;
-use plumbline_core::formats::protocol::capabilities::CapableTrade;
-use plumbline_core::formats::protocol::self_tests::Traded;
+use plumbline_core::formats::protocol::{Assignment, HeartbeatAnswer, TradeRequest};
 use plumbline_core::orchestration::executors;
 
 use crate::caller::Attempt;
@@ -15,9 +13,9 @@ use crate::problem::of_executor;
 
 pub(crate) async fn trade(
     State(deps): State<Deps>,
-    Body(CapableTrade { request, capabilities }): Body<CapableTrade>,
-) -> Result<Json<Traded>, Problem> {
-    executors::trade::redeem(&deps, &request, &capabilities).await.map(Json).map_err(of_executor)
+    Body(request): Body<TradeRequest>,
+) -> Result<Json<Assignment>, Problem> {
+    executors::trade::redeem(&deps, &request).await.map(Json).map_err(of_executor)
 }
 
 pub(crate) async fn heartbeat(

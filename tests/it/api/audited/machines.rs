@@ -400,10 +400,7 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
             let (results, sha256) = executor.upload_gates(&gates).await;
             (below.to_owned(), json!({ "gates": results, "gates_sha256": sha256 }))
         }
-        "plan/complete" => (below.to_owned(), stage.finished_plan(&executor).await),
-        "plan/result" => {
-            (below.to_owned(), json!({ "done": stage.finished_plan(&executor).await, "effects": {} }))
-        }
+        "plan/result" => (below.to_owned(), stage.finished_plan(&executor).await),
         "code" => (below.to_owned(), json!({ "other_paths": [] })),
         "steps/{position}" => ("steps/1".into(), json!({ "status": "running" })),
         "steps/{position}/log" => ("steps/1/log?offset=0".into(), json!("a line")),

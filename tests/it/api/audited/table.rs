@@ -645,7 +645,6 @@ rows! {
     "PUT /executor/v1/scan-result"                                     nothing PROGRESS;
     "PUT /executor/v1/plan/additions"                                  nothing PROGRESS;
     "POST /executor/v1/plan/blocked"                                   system RunEnd;
-    "POST /executor/v1/plan/complete"                                  system RunPlanned;
     "POST /executor/v1/plan/result"                                    system RunPlanned;
     "POST /executor/v1/reports"                                        nothing PROGRESS;
     "POST /executor/v1/plan/prices"                                    nothing PROGRESS;
@@ -662,9 +661,7 @@ rows! {
     "POST /executor/v1/instance/gates"                                 nothing PROGRESS;
     "POST /executor/v1/instance/findings"                              nothing PROGRESS;
     "POST /executor/v1/instance/health"                                nothing PROGRESS;
-    "POST /executor/v1/instance/extras"                                nothing PROGRESS;
     "POST /executor/v1/instance/result"                                system InstanceTaskDone;
-    "POST /executor/v1/instance/done"                                  system InstanceTaskDone;
     "POST /executor/v1/instance/fail"                                  nothing PROGRESS;
     "POST /executor/v1/inventory/heartbeat"                            nothing SCANNING;
     "POST /executor/v1/inventory/identity-token"                       system IdentityTokenIssue;

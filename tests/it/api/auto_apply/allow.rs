@@ -24,10 +24,9 @@ async fn decide(world: &WorkspaceFixture, effects: &Value) -> String {
         "plan_json_sha256": Sha256Digest::of(ADDS_ONE.as_bytes()),
         "lock_file_sha256": null, "base_lineage": null, "base_serial": null,
         "summary": summarise(ADDS_ONE.as_bytes()).unwrap(), "risk": "additive",
-        "gates": gates, "gates_sha256": gates_sha256,
+        "gates": gates, "gates_sha256": gates_sha256, "effects": effects,
     });
-    let (status, answer) =
-        executor.call(Method::POST, "plan/result", json!({ "done": done, "effects": effects })).await;
+    let (status, answer) = executor.call(Method::POST, "plan/result", done).await;
     assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
     outcome(world, &executor).await
 }

@@ -58,7 +58,7 @@ async fn each_phase_gets_its_role_in_every_account_and_the_links_cannot_change_i
     let (id, _) = linked(&desk).await;
     let run = desk.call("POST", "runs", json!({ "workspace_id": id, "command": "apply" })).await.2;
     let profile = async |executor: &FakeExecutor<'_>| {
-        trade(&desk.plane, &executor.launch.ticket, &nonce(1)).await.1["extras"]["aws_profiles"][0].take()
+        trade(&desk.plane, &executor.launch.ticket, &nonce(1)).await.1["aws_profiles"][0].take()
     };
 
     let planner = FakeExecutor::start(&desk.plane).await;

@@ -25,7 +25,7 @@ impl WorkspaceFixture {
     pub(crate) async fn start_scan(&self) -> (FakeExecutor<'_>, Value) {
         let executor = FakeExecutor::start(&self.plane).await;
         let (_, mut bundle) = trade(&self.plane, &executor.launch.ticket, &nonce(1)).await;
-        (executor, bundle["extras"]["scan"].take())
+        (executor, bundle["scan"].take())
     }
 }
 

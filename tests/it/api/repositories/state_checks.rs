@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use http::{Method, StatusCode};
-use plumbline_core::formats::protocol::VERSION;
-use plumbline_core::formats::protocol::extras::ExtendedBundle;
+use plumbline_core::formats::protocol::Bundle;
 use plumbline_core::formats::protocol::state_checks::StateReport;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
@@ -124,8 +123,8 @@ async fn each_account_gets_one_executor_and_the_last_report_finishes_the_check()
         let (_, launch) = claim_and_prepare(plane).await.unwrap();
         let (_, bundle) = trade(plane, &launch.ticket, &nonce(1)).await;
         assert_eq!(bundle["aws"]["keys"]["access_key_id"], format!("AKIA{account}ABCD"));
-        let ExtendedBundle { bundle, extras } = serde_json::from_value(bundle).unwrap();
-        let probes = extras.state_check.unwrap().probes.into_iter();
+        let bundle: Bundle = serde_json::from_value(bundle).unwrap();
+        let probes = bundle.state_check.clone().unwrap().probes.into_iter();
         assert_eq!(Vec::from_iter(probes.map(|probe| probe.directory)), directories);
         let promote = format!("runs/{}/promote", bundle.run_id);
         assert_eq!(report(&FakeExecutor::traded(plane, launch, bundle)).await, StatusCode::NO_CONTENT);
@@ -174,14 +173,16 @@ async fn an_old_or_failed_executor_leaves_its_cause_until_the_check_expires() {
     let (plane, check) = (&discovered.world.plane, discovered.start(None).await);
 
     let (_, launch) = claim_and_prepare(plane).await.unwrap();
-    let old = json!({ "protocol": VERSION, "ticket": launch.ticket, "nonce": nonce(1) });
+    let old = json!({ "protocol": 1, "ticket": launch.ticket, "nonce": nonce(1) });
     assert!(plane.call("POST", "/executor/v1/trade", None, old).await.0.is_client_error());
     FakeExecutor::start(plane).await.fail("permanent", "the clone failed").await;
 
     for (minutes, workspaces) in [(0, 3), (2, 1)] {
         assert_eq!(discovered.sweep_after(minutes).await, workspaces);
         assert!(discovered.is_finished(&check).await);
-        discovered.assert_unchecked(&check, ["state_check", "state_check", "the clone failed"]).await;
+        discovered
+            .assert_unchecked(&check, ["protocol version 1", "protocol version 1", "the clone failed"])
+            .await;
     }
     discovered.sweep_after(24 * 60).await;
     assert_eq!(discovered.world.get(&format!("state-checks/{check}")).await.0, StatusCode::NOT_FOUND);

@@ -17,7 +17,7 @@ async fn on_azure_devops() -> WorkspaceFixture {
 async fn start(world: &WorkspaceFixture) -> (FakeExecutor<'_>, Value) {
     let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
     let (_, bundle) = trade(&world.plane, &launch.ticket, &nonce(1)).await;
-    let applied = bundle["extras"]["applied_commit"].clone();
+    let applied = bundle["applied_commit"].clone();
     (FakeExecutor::traded(&world.plane, launch, serde_json::from_value(bundle).unwrap()), applied)
 }
 

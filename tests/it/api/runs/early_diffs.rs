@@ -30,7 +30,7 @@ async fn only_plans_that_refresh_and_change_code_get_one_and_helm_refuses_the_se
         assert_eq!(world.post("runs", run).await.0, StatusCode::CREATED, "{command} {options}");
         let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
         let bundle = trade(&world.plane, &launch.ticket, &nonce(1)).await.1;
-        assert_eq!(bundle["extras"]["early_diff"], expected, "{command} {options}");
+        assert_eq!(bundle["early_diff"], expected, "{command} {options}");
     }
 
     let chart = json!({ "name": "chart", "environment": "dev", "kind": "helm", "early_diff": true,

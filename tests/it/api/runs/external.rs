@@ -4,7 +4,7 @@ use plumbline_core::formats::ids::StateVersionId;
 use plumbline_core::formats::notices::Notice;
 use plumbline_core::formats::protocol::PinnedState;
 use plumbline_core::formats::protocol::units::outputs_digest;
-use plumbline_test_support::executors::{external_report, external_tfstate, send};
+use plumbline_test_support::executors::{external_report, external_tfstate};
 use plumbline_test_support::plane::slug;
 use plumbline_test_support::store::resources::index_queued;
 
@@ -135,23 +135,7 @@ async fn an_apply_reaches_its_terraform_workspace_as_its_plan_did() {
     let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
     let (_, bundle) = trade(&world.plane, &launch.ticket, &nonce(1)).await;
 
-    assert_eq!(
-        (&bundle["phase"], &bundle["extras"]["is_new_stack"]),
-        (&json!("apply"), &json!(true)),
-        "{bundle}"
-    );
-}
-
-#[tokio::test]
-async fn an_executor_without_the_capability_gets_no_bundle() {
-    let world = external().await;
-    let run = world.trigger("plan").await;
-    let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
-    let old = json!({ "protocol": 1, "ticket": launch.ticket, "nonce": nonce(1) }).to_string().into_bytes();
-    let (status, _) =
-        send(&world.plane, Method::POST, "/executor/v1/trade", None, "application/json", old).await;
-    assert_eq!(status, StatusCode::GONE);
-    assert!(world.run(&run).await["error"].as_str().unwrap().contains("`external_state`"));
+    assert_eq!((&bundle["phase"], &bundle["is_new_stack"]), (&json!("apply"), &json!(true)), "{bundle}");
 }
 
 #[tokio::test]

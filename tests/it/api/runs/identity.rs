@@ -64,13 +64,7 @@ impl Ecs {
     }
 
     fn request(&self, n: u8, identity: Option<IdentityProof>) -> TradeRequest {
-        TradeRequest {
-            protocol: VERSION,
-            ticket: self.launch.ticket.clone(),
-            nonce: nonce(n),
-            identity,
-            can_scan_inventory: true,
-        }
+        TradeRequest { protocol: VERSION, ticket: self.launch.ticket.clone(), nonce: nonce(n), identity }
     }
 
     async fn trade(&self, n: u8, identity: Option<IdentityProof>) -> (StatusCode, HeaderMap, Value) {
@@ -248,7 +242,7 @@ async fn no_connection_and_no_lock_waits_for_sts() {
     let trading = {
         let deps = deps.clone();
         tokio::spawn(
-            async move { plumbline_core::orchestration::executors::trade::trade(&deps, &request).await },
+            async move { plumbline_core::orchestration::executors::trade::redeem(&deps, &request).await },
         )
     };
     eventually("STS is asked", || ecs.sts.requests() > asked).await;

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use http::{Method, StatusCode};
+use http::StatusCode;
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::formats::uploads::ARCHIVE_BYTES_MAX;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
@@ -91,7 +90,7 @@ async fn an_upload_is_pinned_by_its_digest_and_applied_only_by_a_user() {
     let run = id_of(&start(&world, "apply", &upload).await.1);
     let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
     let (_, bundle) = executors::trade(&world.plane, &launch.ticket, &nonce(1)).await;
-    let source = &bundle["extras"]["upload"];
+    let source = &bundle["upload"];
     assert_eq!((&source["sha256"], &bundle["source"]["branch"]), (&sha256, &json!("~upload")));
     assert_eq!(
         world.plane.deps.blobs.get(key_in(&source["download"]["url"])).await.unwrap(),
@@ -171,23 +170,6 @@ async fn even_a_plan_of_an_upload_needs_the_right_to_apply_in_its_own_workspace(
     }
     world.workspace = world.add_workspace(json!({ "repo_url": "" })).await;
     assert_eq!(start(&world, "plan", &upload).await.0, StatusCode::NOT_FOUND);
-}
-
-#[tokio::test]
-async fn an_executor_that_cannot_unpack_uploads_fails_the_run() {
-    let world = WorkspaceFixture::new().await;
-    set_mode(&world, "plan").await;
-    let run = id_of(&start(&world, "plan", &upload(&world, "main.tf").await).await.1);
-    let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
-
-    let old =
-        json!({ "protocol": VERSION, "ticket": launch.ticket, "nonce": nonce(1) }).to_string().into_bytes();
-    let answer =
-        executors::send(&world.plane, Method::POST, "/executor/v1/trade", None, "application/json", old)
-            .await;
-
-    assert!(answer.0.is_client_error(), "{}", answer.1);
-    assert!(world.run(&run).await["error"].as_str().unwrap().contains("uploaded_source"));
 }
 
 #[tokio::test]

@@ -1,9 +1,8 @@
 //! Secret files: variables whose key starts with `file:`.
 
-use http::{Method, StatusCode};
+use http::StatusCode;
 use plumbline_core::formats::variables::files;
-use plumbline_test_support::executors::{FakeExecutor, nonce, send, trade};
-use plumbline_test_support::fake_agent::FakeAgent;
+use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
@@ -44,7 +43,7 @@ async fn a_file_is_secret_base64_under_a_name_that_a_variable_may_have() {
 }
 
 #[tokio::test]
-async fn files_and_texts_of_one_name_compete_and_a_file_requires_an_executor_that_writes_it() {
+async fn files_and_texts_of_one_name_compete() {
     let world = WorkspaceFixture::new().await;
     let set = world.variable_set(json!({ "name": "shared", "all_workspaces": true })).await;
     for key in ["file:A", "file:B"] {
@@ -58,26 +57,4 @@ async fn files_and_texts_of_one_name_compete_and_a_file_requires_an_executor_tha
 
     let keys = Vec::from_iter(executor.bundle.environment_variables.iter().map(|one| one.key.as_str()));
     assert_eq!(keys, ["file:A", "B"]);
-    let traded = trade(&world.plane, &executor.launch.ticket, &nonce(1)).await.1;
-    assert_eq!(traded["extras"]["has_secret_files"], true);
-}
-
-#[tokio::test]
-async fn a_run_that_needs_a_missing_capability_names_the_agent_to_upgrade() {
-    let world = WorkspaceFixture::new().await;
-    let (_, pool) = world.post("pools", json!({ "name": "lab" })).await;
-    world.run_sql("UPDATE workspaces SET pool_id = (SELECT id FROM agent_pools)").await;
-    world.set(&world.own(), file("file:A")).await;
-    let agent = FakeAgent::register(&world.plane, &pool["token"], 1).await;
-    let run = world.trigger("plan").await;
-    let ticket = agent.sync().await.remove(0).ticket;
-
-    let old = json!({ "protocol": 1, "ticket": ticket, "nonce": nonce(1) }).to_string().into_bytes();
-    let traded = send(&world.plane, Method::POST, "/executor/v1/trade", None, "application/json", old).await;
-
-    assert_eq!(traded.0, StatusCode::GONE);
-    assert_eq!(world.status(&run).await, "failed");
-    let error = world.run(&run).await["error"].to_string();
-    assert_eq!(world.run(&run).await["agent"], "host");
-    assert!(error.contains("upgrade agent host in pool lab") && error.contains("`secret_files`"), "{error}");
 }

@@ -2,7 +2,6 @@
 
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::Pending;
-use plumbline_test_support::executors;
 use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
 use serde_json::json;
 
@@ -78,49 +77,4 @@ async fn a_script_that_the_build_command_names_is_an_input() {
     flow.forge.commit(ALICE, MAIN, &[("scripts/build.sh", Some(""))]).await;
     flow.settle().await;
     assert_eq!(flow.runs("app").await.len(), 1);
-}
-
-#[tokio::test]
-async fn an_executor_without_stacks_is_refused_for_a_generated_unit_and_warns_in_any_other() {
-    let stack =
-        "unit \"db\" {\n  source = \"./catalog\"\n  path = \"db\"\n  no_dot_terragrunt_stack = true\n}\n";
-    for (branch, stack, is_refused) in [(MAIN, "", false), (MAIN, stack, true), ("stack", stack, false)] {
-        let flow = Flow::github().await;
-        flow.ok("PUT", &format!("{}/backend", flow.workspace("db")), json!({ "wrapper": "terragrunt" }))
-            .await;
-        for name in ["app", "net"] {
-            flow.configure(name, json!({ "webhook_enabled": false })).await;
-        }
-        let files =
-            [("terragrunt.stack.hcl", stack), ("catalog/terragrunt.hcl", ""), ("db/terragrunt.hcl", "")];
-        flow.forge.commit(ALICE, branch, &files.map(|(path, text)| (path, Some(text)))).await;
-        if branch != MAIN {
-            flow.forge.open(NewPull::of(branch)).await;
-        }
-        flow.receive().await;
-
-        let (_, launch) = executors::claim_and_prepare(&flow.plane).await.unwrap();
-        let request = json!({
-            "protocol": plumbline_core::formats::protocol::VERSION, "ticket": &*launch.ticket, "nonce": executors::nonce(1),
-            "capabilities": ["terragrunt", "external_state"],
-        });
-        let body = request.to_string().into_bytes();
-        let (status, _) = executors::send(
-            &flow.plane,
-            http::Method::POST,
-            "/executor/v1/trade",
-            None,
-            "application/json",
-            body,
-        )
-        .await;
-        let error = flow.latest("db").await["error"].to_string();
-        assert_eq!(
-            (!status.is_success(), error.contains("terragrunt_stacks")),
-            (is_refused, is_refused),
-            "{error}"
-        );
-        let run = flow.get(&format!("runs/{}", flow.latest("db").await["id"].as_str().unwrap())).await;
-        assert_eq!(run["notices"].to_string().contains("stacks_ignored"), !is_refused, "{run}");
-    }
 }

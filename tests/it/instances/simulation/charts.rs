@@ -33,14 +33,14 @@ impl Installed {
 
 impl Simulation<'_> {
     pub(super) async fn end_chart(&mut self, attempt: &Worker<'_>, outcome: &str) -> String {
-        let (order, extras) = (&attempt.bundle.order, attempt.extras().await);
+        let (order, follow_up) = (&attempt.bundle.order, json!(attempt.bundle.order.follow_up));
         let (id, values) = (order.instance_id.to_string(), json!(order.target.values));
         let has_effect = matches!(outcome, "done" | "killed");
         // The release's claim has the instance's ID as its name.
         let claim = self.facts.installed.get(&id).and_then(|real| real.data.clone());
-        if extras["work"] == "check_claims"
-            && order.operation != Operation::Verify
-            && (extras["expected"][&id] != json!(claim) || extras["lost"][0].is_string())
+        if let Some(claims) = &order.claims
+            && !matches!(order.operation, Operation::Verify | Operation::Deprovision)
+            && (json!(claims.expected.get(&id)) != json!(claim) || !claims.lost.is_empty())
         {
             attempt.report(json!({ "lost_claims": [id] })).await;
             return format!("lost {id}");
@@ -52,8 +52,8 @@ impl Simulation<'_> {
                 self.install(&id, &order.target.version, &values, claim.is_none().then_some(&id)).await;
             }
             Operation::Deprovision if has_effect => self.uninstall(&id).await,
-            _ if has_effect && extras["work"] == "deliver" => {
-                _ = self.facts.secrets.insert(id.clone(), extras["data"].clone())
+            _ if has_effect && follow_up["work"] == "deliver" => {
+                _ = self.facts.secrets.insert(id.clone(), follow_up["data"].clone())
             }
             _ => {}
         }
@@ -62,7 +62,7 @@ impl Simulation<'_> {
             "refused" if !is_gone => attempt.refuse("refused").await,
             _ => attempt.fail(outcome).await,
         }
-        let work = extras["work"].as_str().filter(|work| ["deliver", "refresh"].contains(work));
+        let work = follow_up["work"].as_str().filter(|work| ["deliver", "refresh"].contains(work));
         format!(
             "{}:{outcome} {id} {} {values}",
             work.unwrap_or(order.operation.as_str()),
@@ -74,7 +74,7 @@ impl Simulation<'_> {
         let Some(real) = self.facts.installed.get(id) else { return json!({}) };
         let health = if real.is_down() { json!({ "down": "no pod is ready" }) } else { json!("healthy") };
         let claims = BTreeMap::from_iter(real.data.iter().map(|uid| (id, uid)));
-        json!({ "done": { "outputs": real.outputs }, "live": { "health": health, "claims": claims, "running": real.running() } })
+        json!({ "outputs": real.outputs, "live": { "health": health, "claims": claims, "running": real.running() } })
     }
 
     pub(super) async fn scan_cluster(&self) {

@@ -111,7 +111,7 @@ async fn drift_from_an_earlier_release_or_executor_has_a_truncated_report_and_is
         json!({ "modified": 1, "deleted": 0, "mismatch": 0, "findings": [], "is_truncated": false });
     for (body, expected) in [(inconsistent, StatusCode::UNPROCESSABLE_ENTITY), (done, StatusCode::NO_CONTENT)]
     {
-        let (status, answer) = executor.call(Method::POST, "plan/complete", body).await;
+        let (status, answer) = executor.call(Method::POST, "plan/result", body).await;
         assert_eq!(status, expected, "{answer}");
     }
     let counted = report(&world).await;

@@ -1,6 +1,7 @@
 //! Assigning and editing agent pools, and redeeming their tickets.
 
 use http::StatusCode;
+use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::formats::protocol::agents::{Description, Platform, SyncRequest};
 use plumbline_core::orchestration::executors::agents;
 use plumbline_runtime::Function;
@@ -25,6 +26,7 @@ pub async fn tickets(plane: &TestPlane, pool: &Value) -> Vec<String> {
     let agent = Description {
         name: "host".into(),
         version: "1".into(),
+        protocol: VERSION,
         platform,
         profiles: vec!["gpu".into()],
         slots: 2,

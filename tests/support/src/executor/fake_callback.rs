@@ -12,7 +12,6 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get, post, put};
 use axum::{Json, Router};
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::effects::{Effects, PlanResult};
 use plumbline_core::formats::notices::Notices;
 use plumbline_core::formats::plans::EarlyDiff;
 use plumbline_core::formats::protocol::batches::{BatchedReport, ReportBatch};
@@ -30,12 +29,10 @@ pub struct Told {
     pub steps: Vec<(i16, StepReport)>,
     /// The notices of all steps.
     pub notices: Notices,
-    /// The `extras` of the bundle.
-    pub extras: Option<serde_json::Value>,
+    /// Fields that replace those of the bundle.
+    pub settings: Option<serde_json::Value>,
     pub code: Option<code::CodeReport>,
     pub rejects_code: bool,
-    /// Whether to answer like a server up to 0.2.0, which has no routes for batches, notices and effects.
-    pub rejects_notices: bool,
     /// Why the release is refused, if it has another owner.
     pub release_refusal: Option<String>,
     /// Logs by position.
@@ -47,7 +44,6 @@ pub struct Told {
     /// What each report of a kept backend said. The fake asks for no copy.
     pub external: Vec<serde_json::Value>,
     pub plan_done: Option<PlanDone>,
-    pub effects: Option<Effects>,
     pub plan_blocked: Option<PlanBlocked>,
     pub state_report: Option<state_checks::StateReport>,
     pub apply_begun: bool,
@@ -115,6 +111,11 @@ impl FakeCallback {
             .route("/plan-keys", post(plan_keys))
             .route("/chart-logins", post(chart_logins))
             .route("/module-credential", post(super::module_sources::module_credential))
+            .route("/secrets/shared", post(async || Json(SharedSecrets::default())))
+            .route("/secrets/deployed", post(async || Json(())))
+            .route("/secrets/outputs", post(async || Json(())))
+            .route("/adopted-outputs", post(async || Json(AdoptedOutputs::default())))
+            .route("/adopted-upstreams", post(async || Json(AdoptedUpstreams::default())))
             .route("/reports", post(report_batch))
             .route("/code", put(report_code))
             .route("/steps/{position}", put(step))
@@ -126,7 +127,6 @@ impl FakeCallback {
             .route("/scan-result", put(scan_result))
             .route("/plan/blocked", post(plan_blocked))
             .route("/plan/early-diff", put(early_diff))
-            .route("/plan/complete", post(plan_complete))
             .route("/plan/result", post(plan_result))
             .route("/state-check", post(state_check))
             .route("/external-state", post(external_state))
@@ -207,19 +207,15 @@ async fn trade(State(fake): State<FakeCallback>, Json(request): Json<TradeReques
         return problem(StatusCode::CONFLICT, "ticket-used");
     }
     told.identity = request.identity;
-    let mut bundle = json!(*fake.bundle.lock().unwrap());
-    if let Some(extras) = &told.extras {
-        bundle["extras"] = extras.clone();
+    let mut bundle = json!(Assignment::Run(Box::new(fake.bundle.lock().unwrap().clone())));
+    for (field, value) in told.settings.iter().filter_map(Value::as_object).flatten() {
+        *bundle.get_mut(field).expect("a field of the bundle") = value.clone();
     }
-    bundle["extras"]["batches"] = json!({ "bytes_max": 1 << 20, "delay_ms": 50 });
     Json(bundle).into_response()
 }
 
 async fn report_batch(State(fake): State<FakeCallback>, body: Bytes) -> StatusCode {
     assert!(body.len() <= 1 << 20, "a batch of {} bytes", body.len());
-    if fake.told().rejects_notices {
-        return StatusCode::NOT_FOUND;
-    }
     if fake.told().rejects_code {
         return StatusCode::UNPROCESSABLE_ENTITY;
     }
@@ -288,8 +284,9 @@ async fn identity_token(
         return problem(StatusCode::CONFLICT, "lease-not-live");
     }
     let mut told = fake.told();
-    let token = format!("eyJhunter2.{:?}.{}", request.wanted, told.identity_tokens.len());
-    told.identity_tokens.push((request.wanted, token.clone()));
+    let wanted = request.wanted.expect("an account");
+    let token = format!("eyJhunter2.{wanted:?}.{}", told.identity_tokens.len());
+    told.identity_tokens.push((wanted, token.clone()));
     Json(IdentityToken { token, expires_in_seconds: 1 }).into_response()
 }
 
@@ -321,9 +318,6 @@ async fn step(
 }
 
 async fn notices(State(fake): State<FakeCallback>, Json(notices): Json<Notices>) -> StatusCode {
-    if fake.told().rejects_notices {
-        return StatusCode::NOT_FOUND;
-    }
     fake.told().notices.merge(notices);
     StatusCode::NO_CONTENT
 }
@@ -395,17 +389,8 @@ async fn plan_blocked(State(fake): State<FakeCallback>, Json(blocked): Json<Plan
     StatusCode::NO_CONTENT
 }
 
-async fn plan_complete(State(fake): State<FakeCallback>, Json(done): Json<PlanDone>) -> StatusCode {
+async fn plan_result(State(fake): State<FakeCallback>, Json(done): Json<PlanDone>) -> StatusCode {
     fake.told().plan_done = Some(done);
-    StatusCode::NO_CONTENT
-}
-
-async fn plan_result(State(fake): State<FakeCallback>, Json(result): Json<PlanResult>) -> StatusCode {
-    let mut told = fake.told();
-    if told.rejects_notices {
-        return StatusCode::NOT_FOUND;
-    }
-    (told.plan_done, told.effects) = (Some(result.done), result.effects);
     StatusCode::NO_CONTENT
 }
 

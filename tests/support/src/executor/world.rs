@@ -1,6 +1,5 @@
 //! One run for one test: a repository, a bundle, a fake `callback` and the real executor.
 
-use std::collections::BTreeMap;
 use std::future::ready;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
@@ -8,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use plumbline_core::delivery::runs::{RunOptions, StepPhase, steps_of};
+use plumbline_core::delivery::runs::{StepPhase, steps_of};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::*;
 use plumbline_core::targets::workspaces::WorkspaceKind;
@@ -241,47 +240,27 @@ fn steps(wanted: StepPhase) -> Vec<StepSpec> {
 }
 
 fn bundle(repo: &Path) -> Bundle {
+    let workspace_id = Uuid::now_v7();
     Bundle {
-        run_password: String::new(),
-        protocol: VERSION,
         token: format!("run-token-{}", Uuid::now_v7()),
         executor_id: Uuid::now_v7().into(),
         task_id: Uuid::now_v7().into(),
         run_id: Uuid::now_v7().into(),
-        workspace_id: Uuid::now_v7().into(),
-        kind: WorkspaceKind::Terraform,
-        phase: RunPhase::Plan,
+        workspace_id: workspace_id.into(),
+        workspace_argument: workspace_id.to_string(),
         command: RunCommand::Apply,
-        options: RunOptions::default(),
-        attempt: 1,
         lease: LeaseTerms { lease_seconds: 60, heartbeat_seconds: 1, wall_clock_seconds: 100 },
         source: Source {
             repo_url: repo.display().to_string(),
             branch: "main".into(),
-            commit: None,
             working_dir: ".".into(),
-            credentials: Vec::new(),
             allow_private_addresses: true,
-            private_networks: Default::default(),
+            ..Source::default()
         },
-        merge: None,
-        effect: None,
-        tool: Tool { name: "terraform".into(), version: None, pinned: false },
-        terraform: TerraformSettings::default(),
-        release: None,
-        variables: Vec::new(),
-        environment_variables: Vec::new(),
-        environment: BTreeMap::new(),
-        aws: None,
-        cluster: None,
-        token_files: Vec::new(),
-        secrets: Vec::new(),
         steps: steps(StepPhase::Plan),
-        state: None,
-        plan: None,
-        gates: GateSettings::off(),
         log_bytes_max: 64 << 20,
-        traceparent: None,
+        batches: batches::BatchTerms { bytes_max: 1 << 20, delay_ms: 50 },
+        ..Bundle::default()
     }
 }
 

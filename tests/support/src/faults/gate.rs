@@ -160,7 +160,7 @@ pub async fn pass(State(gate): State<Gate>, request: Request, next: Next) -> Res
     let Some(terms) = terms else { return answer };
     let bundle = answer.into_body().collect().await.unwrap().to_bytes();
     let mut bundle: Value = serde_json::from_slice(&bundle).unwrap();
-    bundle["extras"]["batches"] = terms;
+    bundle["batches"] = terms;
     axum::Json(bundle).into_response()
 }
 

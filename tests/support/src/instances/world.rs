@@ -290,16 +290,12 @@ impl Worker<'_> {
     /// It has worked.
     pub async fn done(&self) {
         let live = json!({ "health": "healthy", "running": { "revision": 1 } });
-        self.report(json!({ "done": { "outputs": { "password": "hunter2-output" } }, "live": live })).await;
+        self.report(json!({ "outputs": { "password": "hunter2-output" }, "live": live })).await;
     }
 
     /// It has changed nothing, and another attempt would not either.
     pub async fn refuse(&self, why: &str) {
-        self.report(json!({ "done": { "refused": why } })).await;
-    }
-
-    pub async fn extras(&self) -> Value {
-        self.call("extras", json!({})).await.1
+        self.report(json!({ "refused": why })).await;
     }
 
     pub async fn report(&self, result: Value) {

@@ -70,7 +70,7 @@ notice_codes! {
         TERRAGRUNT_HOOK = "terragrunt_hook", Advisory;
         /// An `exclude` block keeps a run that no user started away from its Terragrunt unit. The run is cancelled.
         UNIT_EXCLUDED = "unit_excluded", Caveat;
-        /// The executor is too old to generate Terragrunt stacks.
+        /// A past run used the committed files of a unit that a Terragrunt stack generates.
         STACKS_IGNORED = "stacks_ignored", Advisory;
         /// A `-target` address matches no resource.
         UNMATCHED_TARGET = "unmatched_target", Doubt;

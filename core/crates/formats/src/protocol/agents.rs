@@ -1,7 +1,8 @@
 //! The messages between an agent and `callback`.
 //!
 //! Each sync carries the complete current state in both directions, so a lost or repeated message needs no recovery.
-//! Agents lag behind the server: new fields need defaults, and both sides ignore unknown fields.
+//! An agent of another protocol version gets no task, but must still sync and deliver unsaved state. So new fields need defaults,
+//! and both sides ignore unknown fields.
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -36,12 +37,19 @@ pub struct Description {
     pub name: String,
     /// The agent's version.
     pub version: String,
+    /// Its [`VERSION`](super::VERSION). The first one had no such field.
+    #[serde(default = "first_protocol")]
+    pub protocol: u32,
     /// Where its executors run.
     pub platform: Platform,
     /// The executor profiles that it can launch, besides the default.
     pub profiles: Vec<String>,
     /// How many executors it runs concurrently, including the current ones. 0 while it drains.
     pub slots: u16,
+}
+
+fn first_protocol() -> u32 {
+    1
 }
 
 /// The body of `POST agents`, whose bearer token is a pool token.

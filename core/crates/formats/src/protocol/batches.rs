@@ -16,8 +16,8 @@ pub const REPORTS_MAX: usize = 256;
 /// Far below the request limit of Lambda, whatever the server's own limit is.
 const BATCH_BYTES_MAX: usize = 1 << 20;
 
-/// How a server wants its batches. A server without the route sends no terms.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+/// The limits of a batch.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct BatchTerms {
     /// The largest body.
     pub bytes_max: usize,

@@ -3,18 +3,26 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use uuid::Uuid;
 
-use super::{AwsCredentials, ClusterAccess, GateSettings, IdentityProof, TokenFile};
+use super::batches::BatchTerms;
+use super::external::ExternalState;
+use super::run_settings::{TerragruntSettings, TfeHosts, UploadedSource};
+use super::self_tests::SelfTestBundle;
+use super::{
+    AwsCredentials, ClusterAccess, GateSettings, IdentityProof, InstanceBundle, InventoryBundle, TokenFile,
+};
 use crate::digest::Sha256Digest;
 use crate::git_secrets::GitSecret;
 use crate::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
 use crate::releases::ReleaseName;
 use crate::repositories::PrivateNetworks;
-use crate::runs::RunOptions;
+use crate::runs::{RunOptions, RunSelection};
+use crate::scans::ScanOptions;
 use crate::text::words;
 use crate::workspaces::WorkspaceKind;
 
-/// `POST /executor/v1/trade`. Unknown fields are let through: an executor of a later protocol is to hear that it is one.
+/// `POST /executor/v1/trade`. Unknown fields are ignored, so that the run of an executor of another version can name the mismatch.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct TradeRequest {
     /// The protocol that the executor speaks.
@@ -27,9 +35,6 @@ pub struct TradeRequest {
     /// Who the executor is. On ECS there is no bundle without it; elsewhere nobody looks at it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<IdentityProof>,
-    /// Whether the executor can read an inventory bundle. Older executors do not send this field.
-    #[serde(default)]
-    pub can_scan_inventory: bool,
 }
 
 impl std::fmt::Debug for TradeRequest {
@@ -38,16 +43,27 @@ impl std::fmt::Debug for TradeRequest {
     }
 }
 
-/// Everything an attempt needs. Answer to the trade; never written to disk or log.
+/// The response to the trade.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Assignment {
+    /// A phase of a run.
+    Run(Box<Bundle>),
+    /// Work on an instance.
+    Instance(Box<InstanceBundle>),
+    /// A scan of an inventory scope.
+    Inventory(Box<InventoryBundle>),
+    /// A self-test.
+    SelfTest(Box<SelfTestBundle>),
+}
+
+/// Everything that an attempt of a run needs. Never written to disk or log.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Bundle {
-    /// The protocol of this answer.
-    pub protocol: u32,
     /// Authorises every later call, for this attempt only.
     pub token: String,
     /// What the child reads the shared outputs of other workspaces with; of the loopback backend it is the password, too,
     /// because Terraform knows one for all.
-    #[serde(default)]
     pub run_password: String,
     /// The attempt.
     pub executor_id: ExecutorId,
@@ -58,14 +74,12 @@ pub struct Bundle {
     /// Its workspace.
     pub workspace_id: WorkspaceId,
     /// What lies in the workspace's directory.
-    #[serde(default = "terraform")]
     pub kind: WorkspaceKind,
     /// Plan or apply.
     pub phase: RunPhase,
     /// What the run is for.
     pub command: RunCommand,
     /// What terraform is asked for beside the command.
-    #[serde(default)]
     pub options: RunOptions,
     /// Which attempt this is, from 1.
     pub attempt: i32,
@@ -74,37 +88,28 @@ pub struct Bundle {
     /// What to clone.
     pub source: Source,
     /// Set if the source's commit is to be merged into a base before it is planned.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub merge: Option<super::Merge>,
     /// Set if the plan's effect is to be reported.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<super::EffectSettings>,
     /// Terraform or OpenTofu, and which version.
     pub tool: Tool,
     /// Settings of a Terraform workspace.
-    #[serde(default)]
     pub terraform: TerraformSettings,
     /// The release that the workspace's last successful Helm apply installed; `None` after a destroy or if unknown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<ReleaseName>,
     /// Values of the root module's variables.
     pub variables: Vec<Variable>,
     /// Environment variables that users set.
-    #[serde(default)]
     pub environment_variables: Vec<Variable>,
     /// More environment for the child in plan and apply: cloud credentials.
     pub environment: BTreeMap<String, String>,
     /// How plan and apply get into AWS.
-    #[serde(default)]
     pub aws: Option<AwsCredentials>,
     /// How they get into a cluster.
-    #[serde(default)]
     pub cluster: Option<ClusterAccess>,
     /// Tokens of the installation's own issuer for plan and apply.
-    #[serde(default)]
     pub token_files: Vec<TokenFile>,
     /// What no log may show, beside secret variables and what the credentials hold by their names.
-    #[serde(default)]
     pub secrets: Vec<String>,
     /// The steps of this phase, in order.
     pub steps: Vec<StepSpec>,
@@ -113,16 +118,125 @@ pub struct Bundle {
     /// What an apply applies; `None` in a plan.
     pub plan: Option<PlanReference>,
     /// What a plan must pass.
-    #[serde(default = "GateSettings::off")]
     pub gates: GateSettings,
-    /// The address of this workspace's state as the child may name it, for display only.
+    /// The size limit of a step's log.
     pub log_bytes_max: u64,
     /// W3C traceparent of the request that asked for the run.
     pub traceparent: Option<String>,
+    /// Set if the state stays in the configuration's own backend.
+    pub external: Option<ExternalState>,
+    /// Set if the run lists backends instead of planning.
+    pub state_check: Option<super::state_checks::StateCheck>,
+    /// Set if the run only rehearses this upgrade.
+    pub rehearsal: Option<super::rehearsals::Upgrade>,
+    /// Set if Terragrunt prepares the working directory.
+    pub terragrunt: Option<TerragruntSettings>,
+    /// The workspace's shell command that runs before each plan.
+    pub build_command: Option<String>,
+    /// Whether that command gets the plan's credentials.
+    pub build_credentials: bool,
+    /// The workspace's further programs.
+    pub programs: crate::programs::Programs,
+    /// The last name in the checkout's path.
+    pub checkout_name: Option<String>,
+    /// A state that may be this stack's, while Plumbline stores none for it.
+    pub unmatched_state: Option<String>,
+    /// The Atlantis project whose workflow can give the run values.
+    pub atlantis_project: Option<crate::atlantis::ProjectLink>,
+    /// Whether a pull request has added the stack, and its backend has had no state.
+    pub is_new_stack: bool,
+    /// The resources to exclude, or the action to invoke.
+    pub selection: RunSelection,
+    /// The workspace's further AWS accounts. Each has a profile name.
+    pub aws_profiles: Vec<AwsCredentials>,
+    /// The environment variables that get an identity token.
+    pub token_variables: Vec<String>,
+    /// The names of the Terraform variables that were set for this run alone. Only a plan gets them.
+    pub run_variables: Vec<String>,
+    /// Whether to report what the plan restores. Without that report, a drift repair needs approval.
+    pub is_drift_repair: bool,
+    /// Whether to plan without a refresh first, and report those changes.
+    pub early_diff: bool,
+    /// Whether the run has an agent pool, which limits its Git credentials.
+    pub is_in_pool: bool,
+    /// The commit of the workspace's last apply. The plan reports the commits since then.
+    pub applied_commit: Option<String>,
+    /// Set if the run uses uploaded code. The executor unpacks it instead of cloning, and reports no commit.
+    pub upload: Option<UploadedSource>,
+    /// Set for a Terraform run.
+    pub tfe: Option<TfeHosts>,
+    /// How to batch reports.
+    pub batches: BatchTerms,
+    /// Which scan findings block, and when.
+    pub scan: ScanOptions,
+    /// Whether the server answers `POST plan/prices`.
+    pub has_aws_prices: bool,
+    /// The workspace as an argument of a suggested `plumb` command.
+    pub workspace_argument: String,
 }
 
-fn terraform() -> WorkspaceKind {
-    WorkspaceKind::Terraform
+/// A Terraform plan without IDs, source or steps. Work on an instance starts from it, because it has no run.
+impl Default for Bundle {
+    fn default() -> Self {
+        Self {
+            token: String::new(),
+            run_password: String::new(),
+            executor_id: Uuid::nil().into(),
+            task_id: Uuid::nil().into(),
+            run_id: Uuid::nil().into(),
+            workspace_id: Uuid::nil().into(),
+            kind: WorkspaceKind::Terraform,
+            phase: RunPhase::Plan,
+            command: RunCommand::Plan,
+            options: RunOptions::default(),
+            attempt: 1,
+            lease: LeaseTerms::default(),
+            source: Source { working_dir: ".".into(), ..Source::default() },
+            merge: None,
+            effect: None,
+            tool: Tool { name: "terraform".into(), version: None, pinned: false },
+            terraform: TerraformSettings::default(),
+            release: None,
+            variables: Vec::new(),
+            environment_variables: Vec::new(),
+            environment: BTreeMap::new(),
+            aws: None,
+            cluster: None,
+            token_files: Vec::new(),
+            secrets: Vec::new(),
+            steps: Vec::new(),
+            state: None,
+            plan: None,
+            gates: GateSettings::off(),
+            log_bytes_max: 0,
+            traceparent: None,
+            external: None,
+            state_check: None,
+            rehearsal: None,
+            terragrunt: None,
+            build_command: None,
+            build_credentials: false,
+            programs: crate::programs::Programs::default(),
+            checkout_name: None,
+            unmatched_state: None,
+            atlantis_project: None,
+            is_new_stack: false,
+            selection: RunSelection::default(),
+            aws_profiles: Vec::new(),
+            token_variables: Vec::new(),
+            run_variables: Vec::new(),
+            is_drift_repair: false,
+            early_diff: false,
+            is_in_pool: false,
+            applied_commit: None,
+            upload: None,
+            tfe: None,
+            batches: BatchTerms::default(),
+            scan: ScanOptions::default(),
+            has_aws_prices: false,
+            workspace_argument: String::default(),
+        }
+    }
 }
 
 impl std::fmt::Debug for Bundle {
@@ -172,7 +286,7 @@ impl RunCommand {
 }
 
 /// How an executor stays alive. Durations, never deadlines: the database's clock decides.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct LeaseTerms {
     /// How long the claim holds without a heartbeat.
     pub lease_seconds: u64,
@@ -183,7 +297,7 @@ pub struct LeaseTerms {
 }
 
 /// What to clone.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Source {
     /// http, https, ssh, or a local path under the emulator's root.
     pub repo_url: String,

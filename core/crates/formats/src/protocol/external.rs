@@ -14,8 +14,6 @@ use crate::states::locations::BackendLocation;
 pub struct ExternalState {
     /// The values of `-backend-config`, in order.
     pub backend_config: Vec<String>,
-    /// Whether the server accepts [`ExternalReport::content`].
-    pub compares_content: bool,
 }
 
 /// What `init` and `state pull` found.
@@ -28,7 +26,7 @@ pub struct ExternalReport {
     pub tfstate: Option<StateUploadBegin>,
     /// Whether there are neither resources nor outputs. Some backends create such a state during `init`.
     pub is_empty: bool,
-    /// `None` from older executors.
+    /// Without it, only lineage and serial are compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content: Option<StateContent>,
 }

@@ -42,13 +42,33 @@ impl TokenFile {
     }
 }
 
-/// `POST /executor/v1/identity-token`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// `POST identity-token`. Only a run can name a profile or a variable.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct IdentityTokenRequest {
-    /// Whose.
-    #[serde(rename = "for")]
-    pub wanted: TokenFor,
+    /// The kind of account.
+    #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
+    pub wanted: Option<TokenFor>,
+    /// Instead of an account, one of the workspace's identity token variables.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variable: Option<String>,
+    /// Selects the account of this profile instead of the workspace's own AWS account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub aws_profile: Option<String>,
+}
+
+impl IdentityTokenRequest {
+    /// Whether the executor renews the token. A variable cannot change while its program runs, so it is renewed only if
+    /// its name ends in `_FILE`, which makes it the path of a file.
+    pub fn is_renewed(&self) -> bool {
+        self.variable.as_ref().is_none_or(|name| name.ends_with("_FILE"))
+    }
+}
+
+impl From<TokenFor> for IdentityTokenRequest {
+    fn from(wanted: TokenFor) -> Self {
+        Self { wanted: Some(wanted), ..Self::default() }
+    }
 }
 
 /// The answer.

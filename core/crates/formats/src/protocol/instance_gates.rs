@@ -1,7 +1,31 @@
-//! The gates of a catalog instance. Before it installs or previews a chart, an executor gets its `GateSettings` from
+//! The gates of a catalog instance. Before it installs or previews a chart, an executor gets its [`InstanceGates`] from
 //! `POST instance/gates`. It reports a failed gate in `InstanceDone::refused`.
 
 use serde::{Deserialize, Serialize};
+
+use super::GateSettings;
+use crate::scans::ScanOptions;
+
+/// The gate settings of a catalog instance's attempt.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct InstanceGates {
+    /// As for a plan.
+    #[serde(flatten)]
+    pub settings: GateSettings,
+    /// Which scan findings block.
+    pub scan: ScanOptions,
+    /// The installed chart. Other content under its name and version is refused.
+    pub package: Option<crate::releases::running::ChartPackage>,
+    /// Whether the release was changed elsewhere, which an installation undoes.
+    pub is_changed: bool,
+}
+
+impl InstanceGates {
+    /// No gate is evaluated.
+    pub fn off() -> Self {
+        Self { settings: GateSettings::off(), scan: ScanOptions::default(), package: None, is_changed: false }
+    }
+}
 
 /// `POST instance/findings`: what the gates found, sent before the cluster is changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

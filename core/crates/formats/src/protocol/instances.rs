@@ -1,12 +1,14 @@
 //! What an executor does for an instance, and reports of it. Paths are relative to `/executor/v1/instance`: `heartbeat`, `health`,
-//! `identity-token`, `done` and `fail`.
+//! `identity-token`, `result` and `fail`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Bundle, ChartLogin, ClusterAccess, InventoryBundle, LeaseTerms};
+use super::instance_checks::LiveState;
+use super::{ChartLogin, ClusterAccess, LeaseTerms};
 use crate::catalog::{ChartTarget, VolumePolicy};
+use crate::gates::BaselineFinding;
 use crate::ids::{ExecutorId, InstanceId, TaskId};
 use crate::releases::ReleaseName;
 use crate::shapes::Shape;
@@ -48,14 +50,47 @@ pub struct InstanceOrder {
     /// An upgrade of another shape than these is not made. `None`: any is.
     pub seen_shapes: Option<Vec<Shape>>,
     /// What happens to its volume claims when it is deleted.
-    #[serde(default)]
     pub volumes: VolumePolicy,
     /// Whether the namespace is for this instance alone.
-    #[serde(default)]
     pub has_own_namespace: bool,
     /// Whether it was ever installed. If so, existing volume claims without an owner label are its own.
-    #[serde(default)]
     pub was_installed: bool,
+    /// Provision, upgrade or preview only if none of these claims is lost. A verification runs in any case.
+    pub claims: Option<RecordedClaims>,
+    /// Whether to deprovision without the chart's hooks.
+    pub skips_hooks: bool,
+    /// What to do instead of verifying.
+    pub follow_up: Option<FollowUp>,
+}
+
+/// The volume claims that an instance had.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordedClaims {
+    /// The recorded [`LiveState::claims`].
+    pub expected: BTreeMap<String, String>,
+    /// The claims whose loss is recorded, but not accepted.
+    pub lost: Vec<String>,
+}
+
+/// Work on an installed instance that does not change its release.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "work")]
+pub enum FollowUp {
+    /// Read the outputs and the live state once. An unready release is no failure.
+    Refresh,
+    /// Write a Secret in the namespace of the order's release. The order's chart is empty.
+    Deliver {
+        /// Name of the Secret.
+        secret: String,
+        /// Its whole content. `None` deletes it.
+        data: Option<BTreeMap<String, String>>,
+    },
+}
+
+impl std::fmt::Debug for FollowUp {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        std::mem::discriminant(self).fmt(f)
+    }
 }
 
 /// Where an output is.
@@ -72,8 +107,6 @@ pub struct OutputKey {
 /// Everything such an attempt needs. Answer to the trade, instead of a run's bundle.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct InstanceBundle {
-    /// The protocol of this answer.
-    pub protocol: u32,
     /// Authorises every later call, for this attempt only.
     pub token: String,
     /// The attempt.
@@ -108,25 +141,28 @@ impl std::fmt::Debug for InstanceBundle {
     }
 }
 
-/// `POST done`: the attempt has done what it was to do.
+/// `POST result`: the attempt has done what it was to do.
 #[derive(Clone, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(default, deny_unknown_fields)]
 pub struct InstanceDone {
     /// What one needs to get in, by name.
-    #[serde(default)]
     pub outputs: BTreeMap<String, String>,
     /// The upgrade that was not made: in a preview, or because none has shown it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unmade: Option<Shape>,
-    /// Why the operation was not started, if another attempt would be refused too. Nothing was changed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// Why the operation was not started, if another attempt would be refused too. The release is still whole.
     pub refused: Option<String>,
     /// The volume claims of a deprovisioned instance.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<VolumeReport>,
     /// Whether the installed release has a workload that is not scaled to 0.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub wants_pods: bool,
+    /// The release after a provision, upgrade, verification or refresh.
+    pub live: Option<LiveState>,
+    /// The resource version, by name, of each Secret that the outputs were read from or delivered to.
+    pub secret_versions: BTreeMap<String, String>,
+    /// Those of [`InstanceOrder::claims`] that are lost. If there are any, the attempt changed nothing.
+    pub lost_claims: BTreeSet<String>,
+    /// The scan findings that refused the attempt, and that the catalog could accept.
+    pub unaccepted: BTreeSet<BaselineFinding>,
 }
 
 /// What happened to a PersistentVolumeClaim in the instance's namespace.
@@ -141,7 +177,7 @@ pub struct VolumeReport {
     pub is_retained: bool,
 }
 
-/// `POST health`: whether the instance's workloads serve, sent before `done` or `fail`.
+/// `POST health`: whether the instance's workloads serve, sent before `result` or `fail`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct InstanceHealthReport {
@@ -153,16 +189,4 @@ impl std::fmt::Debug for InstanceDone {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_set().entries(self.outputs.keys()).finish()
     }
-}
-
-/// What a ticket is traded for.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum Assignment {
-    /// A phase of a run.
-    Run(Box<Bundle>),
-    /// Work on an instance.
-    Instance(Box<InstanceBundle>),
-    /// A scan of an inventory scope.
-    Inventory(Box<InventoryBundle>),
 }

@@ -13,8 +13,6 @@ pub const SCAN_REPORT_BYTES_MAX: usize = 4_500_000;
 /// Everything that an attempt of a scan needs. The response to its ticket, instead of a run's bundle.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct InventoryBundle {
-    /// The protocol version of this response.
-    pub protocol: u32,
     /// Authorises every later request, for this attempt only.
     pub token: String,
     /// The attempt.

@@ -2,20 +2,19 @@
 //!
 //! All bodies are JSON but for log chunks. Every call after the trade carries `Authorization: Bearer <token>`.
 //! 409 with the slug `lease-lost` means that another attempt owns the task: the executor stops its child and exits.
-//! `callback` accepts [`VERSION`] and the one before it.
+//!
+//! An executor gets a task only if it has the server's [`VERSION`]. Two parts keep their form in every version: the request of the
+//! trade, and all that an apply sends after it. So an executor of another version is refused cleanly, or saves its state and finishes.
 
 pub mod agents;
-pub mod aws_profiles;
 pub mod batches;
 mod bundle;
-pub mod capabilities;
 mod changes;
 mod chart_logins;
 pub mod code;
 mod credentials;
 mod downloads;
 pub mod external;
-pub mod extras;
 mod gates;
 mod identity;
 mod identity_tokens;
@@ -28,6 +27,7 @@ mod presigned;
 pub mod rehearsals;
 mod releases;
 mod reports;
+pub mod run_settings;
 mod secrets;
 pub mod self_tests;
 pub mod state_checks;
@@ -37,8 +37,8 @@ pub mod usage;
 pub mod warm;
 
 pub use bundle::{
-    Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source, StepSpec,
-    TerraformSettings, Tool, TradeRequest, Variable,
+    Assignment, Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source,
+    StepSpec, TerraformSettings, Tool, TradeRequest, Variable,
 };
 pub use changes::OUTDATED_BASE;
 pub use changes::{Effect, EffectSettings, Merge};
@@ -51,10 +51,10 @@ pub use gates::{
 };
 pub use identity::IdentityProof;
 pub use identity_tokens::{IdentityToken, IdentityTokenRequest, TokenFile, TokenFor};
-pub use instance_gates::InstanceFindings;
+pub use instance_gates::{InstanceFindings, InstanceGates};
 pub use instances::{
-    Assignment, InstanceBundle, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
-    VolumeReport,
+    FollowUp, InstanceBundle, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
+    RecordedClaims, VolumeReport,
 };
 pub use inventory::{InventoryAccess, InventoryBundle, SCAN_REPORT_BYTES_MAX, ScanProgress};
 pub use presigned::Presigned;
@@ -70,5 +70,5 @@ pub use upstreams::{
     AdoptedOutput, AdoptedOutputs, AdoptedUpstream, AdoptedUpstreams, ReaderBackends, UpstreamLocations,
 };
 
-/// The protocol's version.
-pub const VERSION: u32 = 1;
+/// The protocol's version. Raise it with any change of a message or route, unless a release does not have it yet.
+pub const VERSION: u32 = 2;

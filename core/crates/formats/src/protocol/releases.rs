@@ -4,8 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::digest::Sha256Digest;
 
-/// `POST /executor/v1/release`: the release of the attempt. An executor that sends it also passes Helm values from
-/// variables to the chart.
+/// `POST /executor/v1/release`: the release of the attempt.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReleaseCheck {

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::Presigned;
 use crate::digest::Sha256Digest;
+use crate::effects::Effects;
 use crate::gates::GateResult;
 use crate::ids::StateUploadId;
 use crate::plans::{PlanDrift, PlanSummary, RiskClass};
@@ -60,7 +61,7 @@ pub struct StepReport {
     /// Facts learned by the step that pin the run: the clone reports `commit`, the tool step `tool` and its version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
-    /// The first line of the message of `commit`. Older executors omit it.
+    /// The first line of the message of `commit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit_subject: Option<String>,
     /// The tool that will plan: `terraform` or `tofu`.
@@ -149,7 +150,7 @@ pub struct UploadAnswer {
     pub request: Presigned,
 }
 
-/// `POST plan/complete`. The one report that ends a plan attempt: it writes plan, gates and the next status. The
+/// `POST plan/result`. The one report that ends a plan attempt: it writes plan, gates and the next status. The
 /// artifacts `plan_file`, `plan_text`, `plan_json`, `plan_json_redacted` must be committed before.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -183,9 +184,11 @@ pub struct PlanDone {
     /// The plan's effect, if the bundle asked for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<super::Effect>,
-    /// What a drift check found. Older executors omit it; the report then has only the counts of `summary`.
+    /// What a drift check found. Without it, the report has only the counts of `summary`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drift: Option<PlanDrift>,
+    /// What the apply does beyond its counts. Without them, no rule approves the plan.
+    pub effects: Option<Effects>,
 }
 
 /// `POST apply/begin`: asks to start changing things. Checks the approval and that the state has not

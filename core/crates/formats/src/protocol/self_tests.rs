@@ -4,25 +4,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::extras::ExtendedBundle;
-use super::{Assignment, LeaseTerms, Presigned};
+use super::{LeaseTerms, Presigned};
 
 /// The content of the object that the executor writes and reads back.
 pub const OBJECT: &[u8] = b"Written by plumb doctor --deep.\n";
-/// How often an executor with [`super::capabilities::LARGE_SELF_TEST`] repeats [`OBJECT`]: 16 MiB, like a large plan.
+/// How often the executor repeats [`OBJECT`]: 16 MiB, like a large plan.
 pub const OBJECT_REPEATS: usize = 1 << 19;
-
-/// The response to `POST trade`. [`Assignment`] is released and cannot grow.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum Traded {
-    /// A self-test.
-    SelfTest(Box<SelfTestBundle>),
-    /// A phase of a run.
-    Run(Box<ExtendedBundle>),
-    /// Any other task.
-    Work(Assignment),
-}
 
 /// What an executor needs for a self-test.
 #[derive(Clone, Serialize, Deserialize)]
@@ -33,11 +20,7 @@ pub struct SelfTestBundle {
     pub lease: LeaseTerms,
     /// The requests that write and read [`OBJECT`], or why the server could not sign them.
     pub object: Result<(Presigned, Presigned), String>,
-    /// Whether the requests are for [`OBJECT_REPEATS`] copies.
-    #[serde(default)]
-    pub is_object_large: bool,
     /// The programs of the enabled gates.
-    #[serde(default)]
     pub gate_programs: Vec<String>,
 }
 

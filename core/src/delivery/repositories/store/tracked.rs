@@ -165,19 +165,6 @@ pub(crate) async fn set_workflow(tx: &Tx<'_>, id: WorkspaceId, workflow: &Workfl
     Ok(tx.execute(SET_WORKFLOW, &[&id, &json!(workflow.link), &workflow.file]).await? == 1)
 }
 
-const MARK_GENERATED: &str =
-    "UPDATE workspaces SET was_generated = true WHERE id = ANY ($1) AND NOT was_generated";
-const WAS_GENERATED: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND was_generated";
-
-/// Records that a Terragrunt stack generates the directories of locked workspaces. It stays set, because a run can use any commit.
-pub(crate) async fn mark_generated(tx: &Tx<'_>, ids: Vec<WorkspaceId>) -> Result<(), DbError> {
-    if ids.is_empty() { Ok(()) } else { tx.execute(MARK_GENERATED, &[&ids]).await.map(drop) }
-}
-
-pub(crate) async fn was_generated(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
-    Ok(query.query_opt(WAS_GENERATED, &[&id]).await?.is_some())
-}
-
 // SKIP LOCKED avoids any lock order. A skipped row keeps an older commit, so its drift result is not confirmed.
 const NOTE_INPUTS: &str = "
     WITH seen AS MATERIALIZED (

@@ -2,30 +2,19 @@
 
 use serde_json::{Value, json};
 
-use crate::formats::ids::{ExecutorId, RunId};
+use crate::formats::ids::RunId;
 use crate::formats::releases::ReleaseName;
 use crate::platform::db::{DbError, Query};
 
-const REPORT: &str = "UPDATE runs SET helm_release = $2, helm_executor_id = $3 WHERE id = $1";
+const REPORT: &str = "UPDATE runs SET helm_release = $2 WHERE id = $1";
 
 /// Stores the release that an executor is about to plan or apply.
 pub(crate) async fn set_release(
     query: &impl Query,
     run: RunId,
     release: &ReleaseName,
-    by: ExecutorId,
 ) -> Result<(), DbError> {
-    query.execute(REPORT, &[&run, &json!(release), &by]).await.map(drop)
-}
-
-const IS_REPORTED_BY: &str = "SELECT helm_executor_id IS NOT DISTINCT FROM $2 FROM runs WHERE id = $1";
-
-pub(crate) async fn is_reported_by(
-    query: &impl Query,
-    run: RunId,
-    executor: ExecutorId,
-) -> Result<bool, DbError> {
-    Ok(query.query_one(IS_REPORTED_BY, &[&run, &executor]).await?.get(0))
+    query.execute(REPORT, &[&run, &json!(release)]).await.map(drop)
 }
 
 const REPORTED: &str = "SELECT helm_release FROM runs WHERE id = $1";

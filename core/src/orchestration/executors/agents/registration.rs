@@ -6,6 +6,7 @@ use uuid::Uuid;
 use super::{AgentError, store};
 use crate::Deps;
 use crate::formats::ids::BusinessUnitId;
+use crate::formats::protocol::VERSION;
 use crate::formats::protocol::agents::{Checked, Description, Platform, Registered, SLOTS_MAX};
 use crate::formats::text::is_line;
 use crate::orchestration::executors::service::{derive, hash};
@@ -70,7 +71,8 @@ impl PoolCaller {
         let platform = store::find_platform(&tx, self.pool_id, Some(hash(&seed))).await?;
         validate(agent, platform.as_ref())?;
         let agent_id =
-            store::register(&tx, self, deps.ids.mint(), agent, (hash(&secret), hash(&seed))).await?;
+            store::register(&tx, self, deps.ids.mint(), &admitted(agent), (hash(&secret), hash(&seed)))
+                .await?;
         let details = json!({
             "pool": self.pool_name, "token_id": self.token_id, "name": agent.name, "version": agent.version,
         });
@@ -80,6 +82,11 @@ impl PoolCaller {
         tx.commit().await?;
         Ok(Registered { agent_id, secret, pool_id: self.pool_id, pool: self.pool_name.clone() })
     }
+}
+
+/// An agent of another protocol version counts as one that drains: it has no slots, and keeps its executors.
+pub(super) fn admitted(agent: &Description) -> Description {
+    Description { slots: if agent.protocol == VERSION { agent.slots } else { 0 }, ..agent.clone() }
 }
 
 pub(super) fn validate(agent: &Description, expected: Option<&Platform>) -> Result<(), AgentError> {

@@ -64,11 +64,12 @@ fn platform(row: &Row) -> Result<Platform, DbError> {
 
 const REGISTER: &str = "
     WITH pool AS (UPDATE agent_pools SET platform = $9 WHERE id = $3)
-    INSERT INTO agents (id, business_unit_id, pool_id, token_id, secret_hash, name, version, platform, profiles, slots)
+    INSERT INTO agents (id, business_unit_id, pool_id, token_id, secret_hash, name, version, platform, profiles, slots, protocol)
     VALUES (coalesce((SELECT id FROM agents WHERE pool_id = $3 AND secret_hash IN ($5, $6) LIMIT 1), $1),
-            $2, $3, $4, $5, $7, $8, $9, $10, $11)
+            $2, $3, $4, $5, $7, $8, $9, $10, $11, $12)
     ON CONFLICT (id) DO UPDATE
-    SET token_id = $4, secret_hash = $5, platform = $9, slots = $11, last_seen_at = plumbline_now(), stopped_at = NULL
+    SET token_id = $4, secret_hash = $5, platform = $9, slots = $11, protocol = $12, last_seen_at = plumbline_now(),
+        stopped_at = NULL
     RETURNING id";
 
 /// Adds an agent, or updates the pool's agent that has the new or the previous secret. Returns its ID.
@@ -80,7 +81,7 @@ pub(super) async fn register(
     (new_hash, previous_hash): (Vec<u8>, Vec<u8>),
 ) -> Result<Uuid, DbError> {
     let (platform, slots) = (json!(agent.platform), i32::from(agent.slots));
-    let params: [&dyn Param; 11] = [
+    let params: [&dyn Param; 12] = [
         &id,
         &pool.unit,
         &pool.pool_id,
@@ -92,12 +93,13 @@ pub(super) async fn register(
         &platform,
         &agent.profiles,
         &slots,
+        &i64::from(agent.protocol),
     ];
     Ok(tx.query_one(REGISTER, &params).await?.get(0))
 }
 
 const FIND_AGENT: &str = "
-    SELECT a.id, a.pool_id, a.token_id, a.name, a.version, a.platform, a.profiles, a.slots,
+    SELECT a.id, a.pool_id, a.token_id, a.name, a.version, a.platform, a.profiles, a.slots, a.protocol,
            a.stopped_at IS NOT NULL OR a.last_seen_at <= plumbline_now() - make_interval(secs => $2) AS is_contact_due,
            EXISTS (SELECT 1 FROM executors x WHERE x.agent_id = a.id AND x.status <> 'stopped') AS has_executors,
            (SELECT t.id FROM tasks t
@@ -128,6 +130,7 @@ pub(super) async fn find_agent(
         stored: from_row!(Description {
             name,
             version,
+            protocol: u32::try_from(row.get::<_, i64>("protocol")).unwrap_or(0),
             platform: platform(&row)?,
             profiles,
             slots: u16::try_from(row.get::<_, i32>("slots")).unwrap_or(0),
@@ -143,12 +146,13 @@ pub(super) async fn find_agent(
 
 const RECORD_CONTACT: &str = "
     UPDATE agents
-    SET name = $2, version = $3, profiles = $4, slots = $5, last_seen_at = plumbline_now(), stopped_at = NULL
+    SET name = $2, version = $3, profiles = $4, slots = $5, protocol = $6, last_seen_at = plumbline_now(), stopped_at = NULL
     WHERE id = $1";
 
 pub(super) async fn record_contact(query: &impl Query, id: Uuid, agent: &Description) -> Result<(), DbError> {
     let slots = i32::from(agent.slots);
-    let params: [&dyn Param; 5] = [&id, &agent.name, &agent.version, &agent.profiles, &slots];
+    let params: [&dyn Param; 6] =
+        [&id, &agent.name, &agent.version, &agent.profiles, &slots, &i64::from(agent.protocol)];
     query.execute(RECORD_CONTACT, &params).await.map(drop)
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::registration::{TEXT_CHARS_MAX, validate};
+use super::registration::{TEXT_CHARS_MAX, admitted, validate};
 use super::store::{self, Executor};
 use super::{AgentError, LAUNCHER};
 use crate::Deps;
@@ -82,12 +82,13 @@ async fn exchange(
     agent: &AgentCaller,
     request: &SyncRequest,
 ) -> Result<SyncResponse, AgentError> {
-    let has_changed = request.agent != agent.stored;
+    let description = admitted(&request.agent);
+    let has_changed = description != agent.stored;
     if agent.is_contact_due || has_changed {
-        store::record_contact(&deps.db.conn().await?, agent.id, &request.agent).await?;
+        store::record_contact(&deps.db.conn().await?, agent.id, &description).await?;
     }
     let known = if agent.has_executors { list(deps, agent).await? } else { Vec::new() };
-    let slots = i32::from(request.agent.slots) - count_strays(&known, &request.executors);
+    let slots = i32::from(description.slots) - count_strays(&known, &request.executors);
     let mut executors = Vec::new();
     for mut executor in known {
         let report = request.executors.iter().find(|report| report.executor_id == executor.id);
@@ -96,7 +97,7 @@ async fn exchange(
         }
     }
     let may_claim = (agent.has_due_tasks || has_changed) && slots > signed(executors.len());
-    let has_claimed = may_claim && claim(deps, agent, &request.agent.profiles, slots).await?;
+    let has_claimed = may_claim && claim(deps, agent, &description.profiles, slots).await?;
     if may_claim {
         executors = list(deps, agent).await?;
     }

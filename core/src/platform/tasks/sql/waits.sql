@@ -1,5 +1,5 @@
 -- The executor tasks of the subjects $1 that are queued or launching. $2 default cap of a unit, $3 cap of the
--- installation, $4 launches per second, $5 how many tasks of a unit to count.
+-- installation, $4 launches per second, $5 how many tasks of a unit to count, $6 the protocol version.
 WITH clock AS MATERIALIZED (
     SELECT plumbline_now() AS now
 ), waiting AS MATERIALIZED (
@@ -19,13 +19,17 @@ WITH clock AS MATERIALIZED (
 ), pools AS MATERIALIZED (
     SELECT w.pool_id, w.profile, a.name, max(a.last_seen_at) AS last_seen_at,
            bool_or(a.is_online) AS is_online,
-           sum(a.free_slots) FILTER (WHERE a.is_online AND (w.profile IS NULL OR w.profile = ANY (a.profiles))) AS room
+           sum(a.free_slots) FILTER (WHERE a.is_online AND fit.has_profile AND a.protocol = $6) AS room,
+           -- Such an agent has no slots, so it is online only while it has executors.
+           min(a.protocol) FILTER (WHERE fit.has_profile AND a.protocol <> $6
+                                     AND a.last_seen_at > (SELECT now FROM clock) - interval '60 seconds') AS other_protocol
     FROM (SELECT DISTINCT pool_id, profile FROM waiting WHERE pool_id IS NOT NULL) w
-    JOIN pool_presence a ON a.pool_id = w.pool_id
+    JOIN pool_presence a ON a.pool_id = w.pool_id,
+    LATERAL (SELECT w.profile IS NULL OR w.profile = ANY (a.profiles) AS has_profile) fit
     GROUP BY w.pool_id, w.profile, a.name
 )
 SELECT w.subject_id, w.status = 'running' AS is_launching, w.unit_max, w.last_error,
-       pools.name AS pool, w.profile, pools.last_seen_at, pools.is_online,
+       pools.name AS pool, w.profile, pools.last_seen_at, pools.is_online, pools.other_protocol,
        pools.room - CASE WHEN pools.room > 0 AND w.attempts > 0 THEN (
            SELECT coalesce(sum(a.free_slots), 0) FROM pool_presence a
            WHERE a.pool_id = w.pool_id AND a.is_online AND yields_retry(a.agent_id, w.id)) ELSE 0 END AS pool_room,

@@ -37,7 +37,8 @@ async fn the_claims_that_hooks_replace_are_those_that_the_plan_counts_and_are_no
         }
         let risk = planned.fake.told().plan_done.as_ref().and_then(|done| done.risk);
         assert_eq!(risk, Some(RiskClass::StatefulDestroy));
-        let commands = planned.fake.told().effects.clone().expect("effects").commands;
+        let commands =
+            planned.fake.told().plan_done.clone().and_then(|done| done.effects).expect("effects").commands;
         assert!(
             commands.iter().any(|one| one.resource_type == "helm_hook" && one.source.contains("/uploads"))
         );

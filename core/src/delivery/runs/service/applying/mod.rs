@@ -33,7 +33,6 @@ pub(crate) async fn begin(
     begun: &ApplyBegun,
 ) -> Result<(), RunError> {
     if workspace.kind == WorkspaceKind::Helm {
-        releases::require_values(tx, caller, &run.run).await?;
         releases::claim(tx, deps, &run.run).await?;
     }
     // An executor that is to be stopped must not begin: the sweep would end it in the middle.

@@ -1,5 +1,4 @@
-//! What a Helm run must satisfy: its release has no other owner, and its executor supports Helm values from variables.
-//! Also the keys of its plan file.
+//! The check that a Helm run's release has no other owner, and the keys of its plan file.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
@@ -7,12 +6,10 @@ use sha2::Sha256;
 use super::helm_applies;
 use crate::Deps;
 use crate::delivery::runs::service::records::leases::require_lease;
-use crate::delivery::runs::service::records::variables;
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::protocol::{PlanKeys, ReleaseCheck, ReleaseVerdict, RunCommand};
+use crate::formats::protocol::{PlanKeys, ReleaseCheck, ReleaseVerdict};
 use crate::formats::releases::ReleaseName;
-use crate::formats::variables::helm;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::Tx;
 use crate::platform::secrets::{Domain, SealError};
@@ -31,7 +28,7 @@ pub async fn check(
         return Err(invalid("name", "must be a valid release name in a valid namespace"));
     }
     let conn = deps.db.conn().await?;
-    store::helm::set_release(&conn, caller.run_id, &release, caller.executor_id).await?;
+    store::helm::set_release(&conn, caller.run_id, &release).await?;
     let refusal =
         releases::conflict(&conn, deps, caller.business_unit_id, caller.workspace_id, &release).await?;
     Ok(ReleaseVerdict { refusal })
@@ -47,18 +44,6 @@ pub fn plan_keys(deps: &Deps, caller: &ExecutorCaller) -> Result<PlanKeys, RunEr
     });
     let current = keys.next().expect("the current root key comes first");
     Ok(PlanKeys { current, others: keys.collect() })
-}
-
-/// Refuses the plan or apply of an executor that would ignore the run's Helm values.
-pub(crate) async fn require_values(tx: &Tx<'_>, caller: &ExecutorCaller, run: &Run) -> Result<(), RunError> {
-    let pins = variables::pinned_variables(tx, run.id).await?.map(|pinned| pinned.pins).unwrap_or_default();
-    if run.command == RunCommand::Destroy || !pins.iter().any(|pin| helm::is_value(&pin.key)) {
-        return Ok(());
-    }
-    if store::helm::is_reported_by(tx, run.id, caller.executor_id).await? {
-        return Ok(());
-    }
-    Err(invalid("variables", "this executor cannot set Helm values from variables; upgrade it"))
 }
 
 /// Makes the workspace the owner of the run's release as its apply begins, so that only one of two first applies starts.

@@ -17,20 +17,18 @@ use crate::Deps;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::decision::Permit;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::service::applying::releases;
 use crate::delivery::runs::service::decision::{automatic, confirmations, start_apply};
 use crate::delivery::runs::service::ending::{self, drift};
 use crate::delivery::runs::service::records::{self, external, followers, leases, outside_changes};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{RunError, RunStatus, StepPhase};
-use crate::formats::effects::Effects;
 use crate::formats::protocol::{PlanDone, RunCommand, RunPhase, StepStatus};
 use crate::platform::access::Actor;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, FinishedOutcome};
-use crate::targets::workspaces::{Workspace, WorkspaceKind};
+use crate::targets::workspaces::Workspace;
 
 /// Who decides about a plan that has passed its gates.
 enum Next {
@@ -46,12 +44,7 @@ enum Next {
 
 /// Stores the plan, ends its task, and approves it if no user is needed.
 #[plumbline_macros::boxed]
-pub async fn plan_result(
-    deps: &Deps,
-    caller: &ExecutorCaller,
-    done: &PlanDone,
-    effects: Option<&Effects>,
-) -> Result<(), RunError> {
+pub async fn plan_result(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) -> Result<(), RunError> {
     leases::require_lease(caller)?;
     let (outside_change, reported) = outside_changes::of_plan(deps, caller.run_id).await?;
     let mut conn = deps.db.conn().await?;
@@ -61,11 +54,8 @@ pub async fn plan_result(
     if caller.phase != RunPhase::Plan {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Planned });
     }
-    if workspace.kind == WorkspaceKind::Helm {
-        releases::require_values(&tx, caller, &run.run).await?;
-    }
     // Also if a gate fails: users want to see the plan.
-    report::keep(&tx, caller, &run, (done, effects), &reported.notice_codes, outside_change).await?;
+    report::keep(&tx, caller, &run, done, &reported.notice_codes, outside_change).await?;
     caveats::warn_of_hold(&tx, &run.run).await?;
     caveats::add_invalid_policies(&tx, &run.run, &done.gates).await?;
     match gates::keep(&tx, caller, &run, &done.gates, done.gates_sha256).await? {

@@ -5,7 +5,6 @@ use crate::delivery::runs::service::records::{artifacts, notices};
 use crate::delivery::runs::store::plans::Assessed;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, rules};
-use crate::formats::effects::Effects;
 use crate::formats::notices::{MOCK_OUTPUTS, Notice, OUTSIDE_CHANGE, TERRAGRUNT_HOOK};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ArtifactKind, PlanDone, RunCommand};
@@ -17,7 +16,7 @@ pub(super) async fn keep(
     tx: &Tx<'_>,
     caller: &ExecutorCaller,
     run: &StoredRun,
-    (done, effects): (&PlanDone, Option<&Effects>),
+    done: &PlanDone,
     notice_codes: &[String],
     outside_change: Option<OutsideChange>,
 ) -> Result<(), RunError> {
@@ -25,7 +24,7 @@ pub(super) async fn keep(
     check_plan(tx, caller, run, done, has_notice(MOCK_OUTPUTS)).await?;
     // An empty plan from mock outputs does not show that the real one will be empty.
     let has_changes = has_changes(&run.run, done) || has_notice(MOCK_OUTPUTS);
-    // Older executors report no effects.
+    let effects = done.effects.as_ref();
     let has_commands = effects.map_or(has_notice(TERRAGRUNT_HOOK), |effects| !effects.commands.is_empty());
     // What a command does is not known, so approval rules must see it. Nothing follows an empty plan-only run.
     let may_be_applied = run.run.command.mutates() || (run.run.command == RunCommand::Plan && has_changes);
@@ -92,11 +91,10 @@ async fn check_plan(
             reason: "uses mock outputs, so it can only be shown",
         });
     }
-    // An executor that does not know effects has not merged the pull request into its base either.
     if run.run.base_sha.is_some() && done.effect.is_none() && !uses_mocks && !run.plans_destroy {
         return Err(RunError::Artifact {
             kind: "plan_file",
-            reason: "needs a newer executor for a pull request",
+            reason: "has no effect digest, which a pull request requires",
         });
     }
     if (run.run.commit_sha.is_none() && run.upload_id.is_none()) || run.run.tool_version.is_none() {
