@@ -10,9 +10,7 @@ use axum::http::header;
 use axum::routing::get;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::notices::RunNotices;
-use plumbline_core::targets::discovery::{
-    Declarations, Discovered, DiscoveryOutcome, ImportOutcome, ImportResult,
-};
+use plumbline_core::targets::discovery::{Declarations, DiscoveryOutcome, ImportOutcome};
 use utoipa::OpenApi as _;
 use utoipa::PartialSchema as _;
 use utoipa::ToSchema as _;
@@ -40,7 +38,7 @@ const HEADERS: [(&str, &str); 3] = [
 ];
 
 #[derive(utoipa::OpenApi)]
-#[openapi(components(schemas(Declarations, Discovered, DiscoveryOutcome, ImportOutcome, ImportResult)))]
+#[openapi(components(schemas(Declarations, DiscoveryOutcome, ImportOutcome)))]
 struct TaskResults;
 
 #[derive(utoipa::OpenApi)]
@@ -94,6 +92,12 @@ fn complete(document: &mut OpenApi) {
     components
         .schemas
         .extend(TaskResults::openapi().components.into_iter().flat_map(|results| results.schemas));
+    // Generated clients also know these schemas by a second name.
+    let details = ["Candidate", "ImportedWorkspace"].map(|name| (format!("{name}Detail"), name));
+    let results = [("Discovered".into(), "DiscoveryOutcome"), ("ImportResult".into(), "ImportOutcome")];
+    for (alias, name) in details.into_iter().chain(results) {
+        components.schemas.insert(alias, Ref::from_schema_name(name).into());
+    }
     components
         .schemas
         .extend(RunDetails::openapi().components.into_iter().flat_map(|details| details.schemas));

@@ -7,7 +7,7 @@ use super::places::{GLOBAL, account_and_region};
 use super::service::Payload;
 use super::tree::{Tree, ancestors, shown};
 use super::{
-    CandidateDetail, DiscoveryOutcome, EntryBody, Oddity, atlantis, entries, kept_backends, matching,
+    Candidate, DiscoveryOutcome, ImportEntry, Oddity, atlantis, entries, kept_backends, matching,
     repository_name, unit_edges,
 };
 use crate::formats::states::locations::can_keep;
@@ -87,13 +87,13 @@ pub(super) fn run(
     ))
 }
 
-fn has_backend(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> bool {
-    settings.wrapper.is_some()
+fn has_backend(candidate: &Candidate) -> bool {
+    candidate.settings.wrapper.is_some()
         || candidate.backend.as_ref().is_some_and(|backend| backend.is_foreign && can_keep(&backend.kind))
 }
 
 /// The accounts that the units of a Terragrunt stack would get.
-fn stack_entry(path: &str, assignments: &[PathAssignment], existing: &[Known]) -> EntryBody {
+fn stack_entry(path: &str, assignments: &[PathAssignment], existing: &[Known]) -> ImportEntry {
     let PathAssignment { environment, aws_account_id, region, gcp_project_id, azure_subscription_id, .. } =
         assignments::combined(assignments, path, &[]);
     let in_path = account_and_region(&Vec::from_iter(path.split('/'))).map_or(GLOBAL, |(account, _)| account);
@@ -101,13 +101,13 @@ fn stack_entry(path: &str, assignments: &[PathAssignment], existing: &[Known]) -
     let imported = units.find(|unit| ancestors(&unit.tf_working_dir).any(|above| shown(above) == path));
     let aws_account_id =
         aws_account_id.or(Some(imported.map_or(in_path, |unit| &unit.aws_account_id).into()));
-    EntryBody {
+    ImportEntry {
         path: path.into(),
         environment,
         aws_account_id,
         region,
         gcp_project_id,
         azure_subscription_id,
-        ..EntryBody::default()
+        ..ImportEntry::default()
     }
 }

@@ -10,7 +10,7 @@ use super::releases::SETTINGS_FILES;
 use super::rules::{SHARED_BACKEND, Survey, key};
 use super::tree::{Tree, shown};
 use super::var_files::Deployment;
-use super::{AtlantisFile, CandidateDetail, Oddity, ProjectSettings, SkippedEntry, environments, names};
+use super::{AtlantisFile, Candidate, Oddity, ProjectSettings, SkippedEntry, environments, names};
 use crate::formats::atlantis::{Config, FILES, Project};
 use crate::formats::yaml::{self, Dialect};
 use crate::targets::workspaces::plan_starts::PlanStart;
@@ -47,7 +47,7 @@ pub(super) fn read(tree: &Tree) -> Result<Option<File>, String> {
 /// Puts the projects first. Their `depends_on` has project names.
 pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str, listing: &mut Listing) {
     let mut left_out = Listing { candidates: Vec::new(), errors: Vec::new(), skipped: Vec::new() };
-    let (mut projects, mut details, mut listed) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut projects, mut chosen, mut listed) = (Vec::new(), Vec::new(), BTreeSet::new());
     let (mut labels, mut excess) = (BTreeSet::new(), 0);
     for project in &file.config.projects {
         for path in directories(survey, tree, project) {
@@ -59,44 +59,38 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
             } else if !labels.insert(label.clone()) {
                 let reason = reason(LISTED_TWICE);
                 left_out.errors.push(Oddity { path, reason });
-            } else if details.len() == survey.candidates_max {
+            } else if chosen.len() == survey.candidates_max {
                 excess += 1;
-            } else if let Some(mut detail) = candidate(survey, tree, file, project, &path, branch) {
-                detail.settings.atlantis_project = Some(label);
+            } else if let Some(mut candidate) = candidate(survey, tree, file, project, &path, branch) {
+                candidate.settings.atlantis_project = Some(label);
                 projects.push(project);
-                details.push(detail);
+                chosen.push(candidate);
             } else {
                 let reason = reason(NO_CODE);
                 left_out.errors.push(Oddity { path, reason });
             }
         }
     }
-    name(survey, &projects, &mut details);
-    order(&projects, &mut details);
-    warn_about_twins(&mut details);
+    name(survey, &projects, &mut chosen);
+    order(&projects, &mut chosen);
+    warn_about_twins(&mut chosen);
 
     let full = |path: &str, file: &String| tree.resolve(&format!("{path}/{file}"));
-    let var_files = |one: &CandidateDetail| {
-        Vec::from_iter(one.candidate.var_files.iter().filter_map(|file| full(&one.candidate.path, file)))
-    };
-    let mut mentioned: BTreeSet<String> = details.iter().flat_map(var_files).collect();
-    mentioned.extend(
-        details
-            .iter()
-            .filter_map(|one| full(&one.candidate.path, one.settings.variant.backend_file.as_ref()?)),
-    );
+    let var_files =
+        |one: &Candidate| Vec::from_iter(one.var_files.iter().filter_map(|file| full(&one.path, file)));
+    let mut mentioned: BTreeSet<String> = chosen.iter().flat_map(var_files).collect();
+    mentioned
+        .extend(chosen.iter().filter_map(|one| full(&one.path, one.settings.variant.backend_file.as_ref()?)));
     listing.skipped.retain(|entry| !listed.contains(&entry.path) && !mentioned.contains(&entry.path));
     for error in listing.errors.extract_if(.., |error| error.path != "." && listed.contains(&error.path)) {
-        for one in details.iter_mut().filter(|one| one.candidate.path == error.path) {
-            one.candidate.warnings.push(error.reason.clone());
+        for one in chosen.iter_mut().filter(|one| one.path == error.path) {
+            one.warnings.push(error.reason.clone());
         }
     }
     for guess in std::mem::take(&mut listing.candidates) {
-        let (path, source) = (&guess.candidate.path, &file.summary.path);
-        if guess.candidate.kind == WorkspaceKind::Helm
-            || (!listed.contains(path) && file.config.discovers(path))
-        {
-            details.push(guess);
+        let (path, source) = (&guess.path, &file.summary.path);
+        if guess.kind == WorkspaceKind::Helm || (!listed.contains(path) && file.config.discovers(path)) {
+            chosen.push(guess);
         } else if listed.contains(path) {
             let reason = format!("var file that no imported project of {source} passes");
             let unused = var_files(&guess).into_iter().filter(|file| mentioned.insert(file.clone()));
@@ -106,13 +100,13 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
             left_out.skipped.push(SkippedEntry { path: path.clone(), reason });
         }
     }
-    excess += details.len().saturating_sub(survey.candidates_max);
-    details.truncate(survey.candidates_max);
+    excess += chosen.len().saturating_sub(survey.candidates_max);
+    chosen.truncate(survey.candidates_max);
     if excess > 0 {
         let reason = format!("{excess} more candidates are not shown: import them by their paths");
         left_out.errors.push(Oddity { path: ".".into(), reason });
     }
-    listing.candidates = details;
+    listing.candidates = chosen;
     listing.errors.extend(left_out.errors);
     listing.errors.sort_by(|one, other| one.path.cmp(&other.path));
     listing.skipped.extend(left_out.skipped);
@@ -161,7 +155,7 @@ fn candidate(
     project: &Project,
     path: &str,
     branch: &str,
-) -> Option<CandidateDetail> {
+) -> Option<Candidate> {
     let exists =
         |file: &str| tree.resolve(&format!("{path}/{file}")).is_some_and(|it| tree.paths.contains(&it));
     let inputs = file.config.inputs(project, path, branch, exists);
@@ -199,17 +193,16 @@ fn candidate(
         autoplan_disabled: project.is_autoplan_disabled(),
         ..ProjectSettings::default()
     };
-    let mut detail = CandidateDetail { settings, ..candidate.into() };
-    if detail.settings.autoplan_disabled {
-        detail.candidate.warnings.push(AUTOPLAN_DISABLED.into());
+    let mut candidate = Candidate { settings, deployment: Deployment::default(), ..candidate };
+    if candidate.settings.autoplan_disabled {
+        candidate.warnings.push(AUTOPLAN_DISABLED.into());
     }
-    defer_to_settings_file(tree, project, &mut detail);
-    Some(detail)
+    defer_to_settings_file(tree, project, &mut candidate);
+    Some(candidate)
 }
 
 /// Runs take the tool and version from the directory's settings file, so the workspace must not show others.
-fn defer_to_settings_file(tree: &Tree, project: &Project, detail: &mut CandidateDetail) -> Option<()> {
-    let CandidateDetail { candidate, settings, .. } = detail;
+fn defer_to_settings_file(tree: &Tree, project: &Project, candidate: &mut Candidate) -> Option<()> {
     let (name, bytes) = SETTINGS_FILES.iter().find_map(|name| {
         let path = format!("{}/{name}", key(&candidate.path));
         Some((name, tree.contents.get(path.trim_start_matches('/'))?.as_ref().ok()?))
@@ -225,14 +218,14 @@ fn defer_to_settings_file(tree: &Tree, project: &Project, detail: &mut Candidate
     if tool.is_some() && project.tool().is_some() {
         candidate.warnings.push(format!("{name} overrides `terraform_distribution`"));
     }
-    if settings.tool_version.take_if(|_| tool.is_some() || is_other_version).is_some() {
+    if candidate.settings.tool_version.take_if(|_| tool.is_some() || is_other_version).is_some() {
         candidate.warnings.push(format!("{name} overrides `terraform_version`"));
     }
     Some(())
 }
 
 /// A project keeps its name if a workspace can have it. The others are named after their directory and Terraform workspace.
-fn name(survey: &Survey<'_>, projects: &[&Project], details: &mut [CandidateDetail]) {
+fn name(survey: &Survey<'_>, projects: &[&Project], chosen: &mut [Candidate]) {
     let is_valid = |name: &&String| {
         name.len() <= 255
             && name.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -241,7 +234,7 @@ fn name(survey: &Survey<'_>, projects: &[&Project], details: &mut [CandidateDeta
     let kept =
         projects.iter().filter_map(|project| project.name.as_ref()).filter(is_valid).cloned().collect();
     let (mut others, mut choices) = (Vec::new(), Vec::new());
-    for (project, CandidateDetail { candidate, .. }) in projects.iter().zip(details) {
+    for (project, candidate) in projects.iter().zip(chosen) {
         match &project.name {
             Some(name) if is_valid(&name) => {
                 candidate.name.clone_from(name);
@@ -264,12 +257,12 @@ fn name(survey: &Survey<'_>, projects: &[&Project], details: &mut [CandidateDeta
 }
 
 /// Projects that differ only in their values, such as `-var`, would be one workspace.
-fn warn_about_twins(details: &mut [CandidateDetail]) {
+fn warn_about_twins(chosen: &mut [Candidate]) {
     let mut first = BTreeMap::new();
-    for CandidateDetail { candidate: one, settings, .. } in details {
+    for one in chosen {
         let place = [&one.path, &one.environment, &one.region].map(String::clone);
         let identity =
-            (place, one.terraform_workspace.clone(), one.var_files.clone(), settings.variant.clone());
+            (place, one.terraform_workspace.clone(), one.var_files.clone(), one.settings.variant.clone());
         let name = first.entry(identity).or_insert_with(|| one.name.clone());
         if *name != one.name {
             one.warnings.push(same_as(name));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::CandidateDetail;
+use super::Candidate;
 use super::listing::Known;
 use crate::formats::atlantis::Project;
 use crate::formats::ids::WorkspaceId;
@@ -11,9 +11,10 @@ use crate::formats::ids::WorkspaceId;
 pub(super) const UPSTREAM_MAX: usize = 50;
 
 /// Sets `depends_on`. A group depends only on the previous one, because a run also waits for indirect upstream workspaces.
-pub(super) fn order(projects: &[&Project], details: &mut [CandidateDetail]) {
-    let labels =
-        Vec::from_iter(details.iter().map(|one| one.settings.atlantis_project.clone().unwrap_or_default()));
+pub(super) fn order(projects: &[&Project], candidates: &mut [Candidate]) {
+    let labels = Vec::from_iter(
+        candidates.iter().map(|one| one.settings.atlantis_project.clone().unwrap_or_default()),
+    );
     let positions = BTreeMap::from_iter(labels.iter().zip(0usize..));
     let group = |project: &Project| project.execution_order_group.unwrap_or(0);
     let mut groups: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
@@ -21,8 +22,8 @@ pub(super) fn order(projects: &[&Project], details: &mut [CandidateDetail]) {
         groups.entry(group(project)).or_default().push(at);
     }
     let mut edges: Vec<Vec<usize>> = Vec::new();
-    for (project, detail) in projects.iter().zip(details.iter_mut()) {
-        let (warnings, mut upstream) = (&mut detail.candidate.warnings, BTreeSet::new());
+    for (project, candidate) in projects.iter().zip(candidates.iter_mut()) {
+        let (warnings, mut upstream) = (&mut candidate.warnings, BTreeSet::new());
         let too_many = format!("a workspace can have at most {UPSTREAM_MAX} upstream workspaces");
         for name in &project.depends_on {
             match positions.get(name) {
@@ -46,26 +47,23 @@ pub(super) fn order(projects: &[&Project], details: &mut [CandidateDetail]) {
     }
     for (from, to) in cycle_edges(&edges) {
         edges[from].retain(|at| *at != to);
-        details[from].candidate.warnings.push(cycle_warning(&labels[to]));
+        candidates[from].warnings.push(cycle_warning(&labels[to]));
     }
-    for (detail, upstream) in details.iter_mut().zip(edges) {
-        detail.settings.depends_on = upstream.into_iter().map(|at| labels[at].clone()).collect();
+    for (candidate, upstream) in candidates.iter_mut().zip(edges) {
+        candidate.settings.depends_on = upstream.into_iter().map(|at| labels[at].clone()).collect();
     }
 }
 
 /// The upstream workspaces of each new workspace. A dependency that cannot be stored becomes a warning.
-pub(super) fn resolve(
-    created: &mut [(WorkspaceId, CandidateDetail)],
-    existing: &[Known],
-) -> Vec<Vec<WorkspaceId>> {
+pub(super) fn resolve(created: &mut [(WorkspaceId, Candidate)], existing: &[Known]) -> Vec<Vec<WorkspaceId>> {
     // Later names win. A name that several workspaces have on the same level selects none.
     let mut ids: BTreeMap<String, Option<(WorkspaceId, String)>> = BTreeMap::new();
     let old = |is_own: bool| {
         let level = existing.iter().filter(move |known| known.workspace.is_of_repository == is_own);
         Vec::from_iter(level.map(|known| (&known.workspace.name, known.id, &known.workspace.name)))
     };
-    let listed = created.iter().map(|(id, one)| (&one.listed_name, *id, &one.candidate.name)).collect();
-    let named = created.iter().map(|(id, one)| (&one.candidate.name, *id, &one.candidate.name)).collect();
+    let listed = created.iter().map(|(id, one)| (&one.listed_name, *id, &one.name)).collect();
+    let named = created.iter().map(|(id, one)| (&one.name, *id, &one.name)).collect();
     for level in [old(false), old(true), listed, named] {
         let mut unique = BTreeMap::new();
         for (alias, id, name) in level {
@@ -80,7 +78,7 @@ pub(super) fn resolve(
             match ids.get(name).and_then(Option::as_ref) {
                 Some(workspace) if found.contains(workspace) => {}
                 Some(workspace) => found.push(workspace.clone()),
-                None => one.candidate.warnings.push(format!(
+                None => one.warnings.push(format!(
                     "the dependency on {name} is not stored: no workspace has that name, or several do; add it with plumb \
                      workspace git NAME --depends-on UPSTREAM"
                 )),
@@ -95,10 +93,10 @@ pub(super) fn resolve(
     };
     for (from, to) in cycle_edges(&Vec::from_iter(upstream.iter().map(new))) {
         upstream[from].retain(|(id, _)| *id != created[to].0);
-        let warning = cycle_warning(&created[to].1.candidate.name);
-        created[from].1.candidate.warnings.push(warning);
+        let warning = cycle_warning(&created[to].1.name);
+        created[from].1.warnings.push(warning);
     }
-    let store = |((_, one), found): (&mut (WorkspaceId, CandidateDetail), Vec<(WorkspaceId, String)>)| {
+    let store = |((_, one), found): (&mut (WorkspaceId, Candidate), Vec<(WorkspaceId, String)>)| {
         let ids: Vec<WorkspaceId>;
         (ids, one.settings.depends_on) = found.into_iter().unzip();
         ids

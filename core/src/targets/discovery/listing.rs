@@ -6,8 +6,7 @@ use super::environments::usual_name;
 use super::rules::Survey;
 use super::selectors::{Selectors, WORKSPACE};
 use super::tree::Tree;
-use super::var_files::Deployment;
-use super::{Candidate, CandidateDetail, Found, Oddity, SkippedEntry, atlantis, moves, names, unit_edges};
+use super::{Candidate, Found, Oddity, SkippedEntry, atlantis, moves, names, unit_edges};
 use crate::formats::actions::{Action, Subject};
 use crate::formats::ids::WorkspaceId;
 use crate::targets::workspaces::WorkspaceKind;
@@ -37,7 +36,7 @@ pub(super) struct Locations {
 }
 
 pub(super) struct Listing {
-    pub candidates: Vec<CandidateDetail>,
+    pub candidates: Vec<Candidate>,
     pub errors: Vec<Oddity>,
     pub skipped: Vec<SkippedEntry>,
 }
@@ -49,8 +48,7 @@ pub(super) fn list(
     branch: &str,
     existing: &[Known],
 ) -> Listing {
-    let (Found { candidates, oddities, skipped }, deployments) = survey.found_with_deployments();
-    let candidates = candidates.into_iter().zip(deployments).map(CandidateDetail::new).collect();
+    let Found { candidates, oddities, skipped } = survey.found();
     let mut listing = Listing { candidates, errors: oddities, skipped };
     if let Some(file) = file {
         atlantis::apply(survey, tree, file, branch, &mut listing);
@@ -58,12 +56,12 @@ pub(super) fn list(
     let derived = listing.candidates.iter_mut().filter(|one| one.settings.atlantis_project.is_none());
     let foreign =
         existing.iter().filter(|one| !one.workspace.is_of_repository).map(|one| &one.workspace.name);
-    names::add_prefix(survey.repository, derived.map(|one| &mut one.candidate.name).collect(), foreign);
+    names::add_prefix(survey.repository, derived.map(|one| &mut one.name).collect(), foreign);
     mark_imported(&mut listing.candidates, existing);
     // Only colliding names change, so that a partial import does not rename the remaining candidates. Projects come first.
     let mut taken: BTreeSet<String> = existing.iter().map(|known| known.workspace.name.clone()).collect();
-    let new = listing.candidates.iter_mut().filter(|one| !one.candidate.already_imported);
-    let colliding = new.filter(|one| !taken.insert(one.candidate.name.clone())).collect();
+    let new = listing.candidates.iter_mut().filter(|one| !one.already_imported);
+    let colliding = new.filter(|one| !taken.insert(one.name.clone())).collect();
     rename(survey, colliding, &taken);
     set_listed_names(&mut listing.candidates);
     let names = unit_edges::names(&listing.candidates, existing);
@@ -72,12 +70,12 @@ pub(super) fn list(
         .iter_mut()
         .for_each(|one| unit_edges::link(survey, &names, &unit_edges::Stage::of(one), one));
     moves::mark(survey, tree, existing, &mut listing);
-    listing.candidates.sort_by(|one, other| one.candidate.path.cmp(&other.candidate.path));
+    listing.candidates.sort_by(|one, other| one.path.cmp(&other.path));
     listing
 }
 
 /// Reports the variables of a request that select nothing, since a typo would otherwise leave one workspace per directory.
-pub(super) fn unused_selectors(given: &Selectors, candidates: &[CandidateDetail]) -> Vec<Oddity> {
+pub(super) fn unused_selectors(given: &Selectors, candidates: &[Candidate]) -> Vec<Oddity> {
     let is_used = |name: &str| {
         candidates.iter().any(|one| {
             one.settings.variant.variables.contains_key(name)
@@ -97,11 +95,11 @@ pub(super) fn unused_selectors(given: &Selectors, candidates: &[CandidateDetail]
 }
 
 /// Gives the candidates names that differ from each other and from `taken`.
-pub(super) fn rename(survey: &Survey<'_>, candidates: Vec<&mut CandidateDetail>, taken: &BTreeSet<String>) {
+pub(super) fn rename(survey: &Survey<'_>, candidates: Vec<&mut Candidate>, taken: &BTreeSet<String>) {
     let (mut taken, mut others) = (taken.clone(), Vec::new());
-    for CandidateDetail { candidate, settings, deployment, .. } in candidates {
-        if settings.atlantis_project.is_none() {
-            others.push((candidate, &*deployment));
+    for candidate in candidates {
+        if candidate.settings.atlantis_project.is_none() {
+            others.push(candidate);
             continue;
         }
         let longer = names::sanitize(&format!("{}-{}", survey.repository, candidate.name));
@@ -114,12 +112,11 @@ pub(super) fn rename(survey: &Survey<'_>, candidates: Vec<&mut CandidateDetail>,
 }
 
 /// Records the final names, and replaces the project names in `depends_on` with them.
-fn set_listed_names(candidates: &mut [CandidateDetail]) {
-    let name =
-        |one: &CandidateDetail| Some((one.settings.atlantis_project.clone()?, one.candidate.name.clone()));
+fn set_listed_names(candidates: &mut [Candidate]) {
+    let name = |one: &Candidate| Some((one.settings.atlantis_project.clone()?, one.name.clone()));
     let names: BTreeMap<String, String> = candidates.iter().filter_map(name).collect();
     for one in candidates {
-        one.listed_name.clone_from(&one.candidate.name);
+        one.listed_name.clone_from(&one.name);
         one.settings.depends_on =
             one.settings.depends_on.iter().filter_map(|project| names.get(project).cloned()).collect();
     }
@@ -129,45 +126,43 @@ fn set_listed_names(candidates: &mut [CandidateDetail]) {
 ///
 /// Account, region and environment are not compared: users correct them after an import, and a second workspace for the
 /// same code and inputs would manage the same resources.
-fn mark_imported(candidates: &mut [CandidateDetail], existing: &[Known]) {
+fn mark_imported(candidates: &mut [Candidate], existing: &[Known]) {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for one in candidates.iter() {
-        *counts.entry(one.candidate.path.clone()).or_default() += 1;
+        *counts.entry(one.path.clone()).or_default() += 1;
     }
     let mut unclaimed = Vec::from_iter(existing.iter().filter(|known| known.workspace.is_of_repository));
     // The projects of one directory can be similar, so the closest matches claim their workspaces first.
     for wanted in [Likeness::SameName, Likeness::SameInputs, Likeness::Compatible] {
-        for one in candidates.iter_mut().filter(|one| !one.candidate.already_imported) {
-            let has_siblings = counts[&one.candidate.path] > 1;
+        for one in candidates.iter_mut().filter(|one| !one.already_imported) {
+            let has_siblings = counts[&one.path] > 1;
             let is_same = |known: &&Known| resemblance(one, known, has_siblings) == Some(wanted);
             let Some(at) = unclaimed.iter().position(is_same) else { continue };
-            let (candidate, is_project) = (&mut one.candidate, one.settings.atlantis_project.is_some());
-            candidate.already_imported = true;
-            candidate.name.clone_from(&unclaimed[at].workspace.name);
-            candidate.warnings.extend(unused_var_files(&candidate.var_files, &unclaimed[at].workspace));
-            if is_project || one.deployment.is_split {
+            one.already_imported = true;
+            one.name.clone_from(&unclaimed[at].workspace.name);
+            one.warnings.extend(unused_var_files(&one.var_files, &unclaimed[at].workspace));
+            if one.settings.atlantis_project.is_some() || one.deployment.is_split {
                 unclaimed.remove(at);
             }
         }
     }
-    for one in candidates.iter_mut().filter(|one| one.deployment.is_split && !one.candidate.already_imported)
-    {
-        let unclear = existing.iter().map(|known| &known.workspace).find(|other| {
-            other.is_of_repository && other.tf_working_dir == one.candidate.path && is_plain(other)
-        });
+    for one in candidates.iter_mut().filter(|one| one.deployment.is_split && !one.already_imported) {
+        let unclear = existing
+            .iter()
+            .map(|known| &known.workspace)
+            .find(|other| other.is_of_repository && other.tf_working_dir == one.path && is_plain(other));
         let warning = unclear
             .map(|other| format!("check that workspace {} of this directory has another state", other.name));
-        one.candidate.warnings.extend(warning);
+        one.warnings.extend(warning);
     }
 }
 
 /// `None` if the workspace cannot be the candidate's.
-pub(super) fn resemblance(one: &CandidateDetail, known: &Known, has_siblings: bool) -> Option<Likeness> {
-    let CandidateDetail { candidate, settings, deployment, .. } = one;
-    match settings.atlantis_project {
+pub(super) fn resemblance(candidate: &Candidate, known: &Known, has_siblings: bool) -> Option<Likeness> {
+    match candidate.settings.atlantis_project {
         _ if known.workspace.tf_working_dir != candidate.path => None,
         Some(_) => likeness(candidate, known, has_siblings),
-        None if deployment.is_split => variant_likeness(candidate, deployment, known, has_siblings),
+        None if candidate.deployment.is_split => variant_likeness(candidate, known, has_siblings),
         None => has_same_inputs(candidate, &known.workspace, has_siblings).then_some(Likeness::SameInputs),
     }
 }
@@ -223,10 +218,10 @@ fn is_plain(workspace: &Existing) -> bool {
 /// How a deployment that var files do not distinguish resembles a workspace of its directory.
 fn variant_likeness(
     candidate: &Candidate,
-    deployment: &Deployment,
     Known { workspace, variables, .. }: &Known,
     has_siblings: bool,
 ) -> Option<Likeness> {
+    let deployment = &candidate.deployment;
     if let Some(name) = &deployment.workspace {
         let is_same = workspace.terraform_workspace.as_deref().unwrap_or("default") == name;
         if !is_same || deployment.variant.is_empty() || workspace.variant.is_empty() {

@@ -15,8 +15,6 @@ pub(super) mod comparison;
 pub mod declarations;
 #[cfg(feature = "store")]
 mod dependencies;
-#[cfg(feature = "store")]
-mod details;
 mod directories;
 #[cfg(feature = "store")]
 mod entries;
@@ -36,6 +34,8 @@ mod names;
 mod needs;
 #[cfg(feature = "store")]
 mod observations;
+#[cfg(feature = "store")]
+mod outcomes;
 #[cfg(feature = "store")]
 mod partial_backends;
 mod pipelines;
@@ -66,27 +66,22 @@ mod var_file_owners;
 mod var_files;
 
 #[cfg(feature = "store")]
-pub use details::{
-    AtlantisFile, CandidateDetail, DiscoveryOutcome, ImportGain, ImportOutcome, ImportedWorkspaceDetail,
-    MovedWorkspace, ProjectSettings, UpdatedDependencies,
-};
-#[cfg(feature = "store")]
 pub(crate) use environments::contradicts;
 pub(crate) use environments::{names_environment, without_environments};
 pub use inputs::{NeedInput, NeededAccount, NeededState, NeededVariable};
 pub use model::{
-    Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
-    ImportedWorkspace, Oddity, SkippedEntry,
+    Candidate, CheckedState, DeclaredBackend, ImportedWorkspace, MovedWorkspace, Need, Oddity,
+    ProjectSettings, ProposedSettings, Readiness, SkippedEntry, StatePresence,
 };
 pub use names::environment_named;
 #[cfg(feature = "store")]
-pub use needs::{Declarations, DeclaredVariable, Need, ProposedSettings, Readiness};
+pub use needs::{Declarations, DeclaredVariable};
 #[cfg(feature = "store")]
 pub(crate) use observations::CheckGroup;
 #[cfg(feature = "store")]
-pub use observations::{CheckedState, StatePresence};
+pub use outcomes::{AtlantisFile, DiscoveryOutcome, ImportGain, ImportOutcome, UpdatedDependencies};
 #[cfg(feature = "store")]
-pub use requests::{DiscoverBody, EntryBody, ImportBody};
+pub use requests::{DiscoverRequest, ImportEntry, ImportRequest};
 pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};
 #[cfg(feature = "store")]
 pub(crate) use unit_imports::follow_unit;

@@ -1,98 +1,22 @@
-//! Requests and results of discovery and import.
+//! Candidates, and the workspaces that an import makes of them.
+
+use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::NeedInput;
+use super::var_files::Deployment;
+use crate::formats::actions::Action;
+use crate::formats::atlantis::{ProjectLink, Values};
 use crate::formats::ids::{ClusterId, WorkspaceId};
-use crate::platform::secrets::SecretText;
+use crate::formats::workspaces::backends::{Backend, StateMode, Wrapper};
+use crate::targets::workspaces::plan_starts::PlanStart;
+use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
-/// Request to scan a repository for workspaces.
-#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = DiscoverRequestRecord)]
-pub struct DiscoverRequest {
-    /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
-    pub repo_url: String,
-    /// Branch or tag; the repository's default branch if absent.
-    #[serde(default, rename = "ref")]
-    pub reference: Option<String>,
-    /// Username for `token`. Default: `x-access-token`. Only for `https` URLs.
-    #[serde(default)]
-    pub username: Option<String>,
-    /// Token or password for this request only. It is stored encrypted with the task and never returned.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, format = Password)]
-    pub token: Option<SecretText>,
-}
-
-/// Request to import workspaces from a repository.
-#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = ImportRequestRecord)]
-pub struct ImportRequest {
-    /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
-    pub repo_url: String,
-    /// Branch or tag; the repository's default branch if absent.
-    #[serde(default, rename = "ref")]
-    pub reference: Option<String>,
-    /// Username for `token`. Default: `x-access-token`. Only for `https` URLs.
-    #[serde(default)]
-    pub username: Option<String>,
-    /// Token or password for this request only. It is stored encrypted with the task and never returned.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, format = Password)]
-    pub token: Option<SecretText>,
-    /// Directories to import. Default: all candidates that discovery finds.
-    #[serde(default)]
-    pub entries: Option<Vec<ImportEntry>>,
-    /// Registered Kubernetes cluster for the Helm workspaces whose entries specify none.
-    #[serde(default)]
-    pub cluster_id: Option<ClusterId>,
-}
-
-/// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[expect(missing_docs, reason = "the fields are those of a workspace")]
-#[schema(as = ImportEntryRecord)]
-pub struct ImportEntry {
-    /// The directory in the repository.
-    pub path: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub aws_account_id: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub region: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub environment: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kind: Option<WorkspaceKind>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub var_files: Option<Vec<String>>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub terraform_workspace: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tool: Option<Tool>,
-    /// Registered Kubernetes cluster that runs connect to.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cluster_id: Option<ClusterId>,
-    /// Reports the environment as a guess in the result, if it is still the suggested one.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub environment_guessed: bool,
-    /// Skips the entry.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub already_imported: bool,
-    /// Ignored.
-    #[serde(default, skip_serializing)]
-    pub backend: Option<DeclaredBackend>,
-    /// Ignored.
-    #[serde(default, skip_serializing)]
-    pub warnings: Vec<String>,
-}
-
 /// A directory that could become a workspace.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct Candidate {
     /// The directory; `.` is the root of the repository.
     pub path: String,
@@ -110,7 +34,7 @@ pub struct Candidate {
     /// Type of code in the directory.
     pub kind: WorkspaceKind,
     /// `tofu` if the directory has `.tofu` files, an `encryption` block or an `.opentofu-version`.
-    #[serde(default = "terraform_tool")]
+    #[serde(default)]
     pub tool: Tool,
     /// Kubernetes cluster. Discovery suggests none; set it when importing the candidate as an entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -127,10 +51,40 @@ pub struct Candidate {
     pub warnings: Vec<String>,
     /// Whether the business unit has a workspace for this directory and these var files.
     pub already_imported: bool,
+    #[serde(flatten)]
+    pub settings: ProjectSettings,
+    #[serde(flatten)]
+    pub readiness: Readiness,
+    /// The workspace whose directory may have moved here. The import skips the candidate unless its entry sets `ignore_move`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub moved_from: Option<MovedWorkspace>,
+    /// The name that discovery shows, by which dependents refer to it even if its entry renames it.
+    #[serde(skip)]
+    pub(super) listed_name: String,
+    #[serde(skip)]
+    pub(super) deployment: Deployment,
 }
 
-fn terraform_tool() -> Tool {
-    Tool::Terraform
+impl Candidate {
+    /// The same for two candidates with one backend. `None` if other files complete the block.
+    pub(super) fn state_location(&self) -> Option<&str> {
+        let declared = self
+            .backend
+            .as_ref()
+            .filter(|backend| backend.location != backend.kind && self.settings.backend_config.is_empty());
+        declared
+            .map(|backend| backend.location.as_str())
+            .or_else(|| self.settings.state_check.as_ref()?.location.as_deref())
+    }
+
+    pub(super) fn backend(&self) -> Backend {
+        Backend {
+            state_mode: self.settings.state_mode.unwrap_or(StateMode::Managed),
+            backend_config: self.settings.backend_config.clone(),
+            wrapper: self.settings.wrapper,
+            ..Backend::default()
+        }
+    }
 }
 
 /// The backend that a directory declares.
@@ -153,36 +107,8 @@ pub struct Oddity {
     pub reason: String,
 }
 
-/// Result of a discovery task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-pub struct Discovered {
-    /// Normalized repository URL.
-    pub repo_url: String,
-    /// Branch or tag that was scanned.
-    #[serde(rename = "ref")]
-    pub reference: String,
-    /// Commit that was scanned.
-    pub commit_sha: String,
-    /// Directories that can be imported, sorted by path.
-    pub candidates: Vec<Candidate>,
-    /// Paths that could not be interpreted, sorted by path.
-    pub errors: Vec<Oddity>,
-    /// Modules, examples, unused var files and unreadable files, by path.
-    #[serde(default)]
-    pub skipped: Vec<SkippedEntry>,
-}
-
-/// Result of an import task.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-pub struct ImportResult {
-    /// Workspaces that were created.
-    pub created: Vec<ImportedWorkspace>,
-    /// Entries that were skipped, with the reasons.
-    pub skipped: Vec<SkippedEntry>,
-}
-
 /// A workspace created by an import.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[expect(missing_docs, reason = "the fields are those of a workspace")]
 pub struct ImportedWorkspace {
     pub id: WorkspaceId,
@@ -200,6 +126,13 @@ pub struct ImportedWorkspace {
     /// Warnings to review before the first run.
     #[serde(default)]
     pub warnings: Vec<String>,
+    #[serde(flatten)]
+    pub settings: ProjectSettings,
+    #[serde(flatten)]
+    pub readiness: Readiness,
+    /// Terraform workspace, unless it is `default`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub terraform_workspace: Option<String>,
 }
 
 /// A directory or file that was skipped.
@@ -209,4 +142,154 @@ pub struct SkippedEntry {
     pub path: String,
     /// Reason it was skipped.
     pub reason: String,
+}
+
+/// Settings from an Atlantis project or an import entry.
+#[derive(Clone, Debug, Default, Serialize, utoipa::ToSchema)]
+pub struct ProjectSettings {
+    /// The project's name in `atlantis.yaml`, or `DIR:WORKSPACE` if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub atlantis_project: Option<String>,
+    /// Exact version of the tool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tool_version: Option<String>,
+    /// Globs of additional files whose changes start runs, relative to the repository root.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub trigger_paths: Vec<String>,
+    /// GCP project to link, if it is registered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gcp_project_id: Option<String>,
+    /// Azure subscription to link, if it is registered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub azure_subscription_id: Option<String>,
+    /// `terragrunt` for a Terragrunt unit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wrapper: Option<Wrapper>,
+    /// Who stores the state: `external` for a Terragrunt unit, and `managed` if absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state_mode: Option<StateMode>,
+    /// For an external state, the `-backend-config` file that matches the var file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backend_config: Vec<String>,
+    /// With `state_check_id`: whether its backend has its state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state_check: Option<CheckedState>,
+    /// A state that no stack matches, and that may be this one's. Until an admin has chosen, the stack is not applied
+    /// from an empty state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmatched_state: Option<String>,
+    /// The further programs that its code starts, as exact versions by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub programs: BTreeMap<String, String>,
+    /// What selects its state among those of its directory.
+    #[serde(default, skip_serializing_if = "Variant::is_empty")]
+    pub variant: Variant,
+    /// Names of the upstream workspaces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub depends_on: Vec<String>,
+    /// Whether the CLI and the console leave the workspace out when they opt the imported workspaces in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub autoplan_disabled: bool,
+    #[serde(skip)]
+    pub(super) pull_request_plans: Option<PlanStart>,
+    #[serde(skip)]
+    pub(super) link: Option<ProjectLink>,
+    #[serde(skip)]
+    pub(super) values: Values,
+}
+
+/// An existing workspace whose directory is missing on its branch.
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct MovedWorkspace {
+    /// Name of the workspace.
+    pub name: String,
+    /// The missing directory or var file.
+    pub path: String,
+    /// The command that points the workspace to the new directory and keeps its state.
+    pub command: String,
+}
+
+impl fmt::Display for MovedWorkspace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, path, command } = self;
+        write!(
+            f,
+            "workspace {name} may have moved here from {path}, and a new workspace would create its resources again; to \
+             keep its state, run `{command}`; if it is unrelated, import an entry with \"ignore_move\": true"
+        )
+    }
+}
+
+/// What a stack still needs, and what its code proposes.
+#[derive(Clone, Debug, Default, Serialize, utoipa::ToSchema)]
+pub struct Readiness {
+    /// What the stack needs before it can run, and what discovery could not determine.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub needs: Vec<Need>,
+    /// Settings from the provider configuration that the workspace lacks. The import uses them only with `accept_proposed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposed: Option<ProposedSettings>,
+    /// The existing Terraform workspace whose needs these are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workspace_id: Option<WorkspaceId>,
+}
+
+/// Something that a stack needs.
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct Need {
+    /// `variable`, `account`, `program`, `build`, `state` or `dependency`. Later releases can add kinds.
+    pub kind: String,
+    /// What is needed, or what could not be determined.
+    pub summary: String,
+    /// The command that supplies it once the workspace exists. Words in capitals are placeholders.
+    pub command: Option<String>,
+    /// The same as data.
+    #[serde(default, deserialize_with = "Action::if_known", skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
+    /// Whether discovery could not determine if anything is needed.
+    pub is_undetermined: bool,
+    /// What to ask the user for. Absent if only the command supplies the need.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub input: Option<NeedInput>,
+}
+
+/// Settings from a stack's provider configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ProposedSettings {
+    /// From `allowed_account_ids`, `assume_role`, or the registered account with the provider's `profile`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub aws_account_id: Option<String>,
+    /// From `region`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
+    /// From the Google provider's `project`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gcp_project_id: Option<String>,
+    /// From the Azure provider's `subscription_id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub azure_subscription_id: Option<String>,
+}
+
+/// Whether a candidate has a state in its backend.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum StatePresence {
+    Confirmed,
+    Absent,
+    Unchecked,
+}
+
+/// The result of a state check for one candidate.
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct CheckedState {
+    pub status: StatePresence,
+    /// The object that holds, or would hold, the state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
+    /// Why it is unchecked, or what a confirmation assumes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// Whether the state is `absent` because it has no resources, as after a destroy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_destroyed: bool,
 }

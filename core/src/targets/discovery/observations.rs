@@ -5,13 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use super::listing::Known;
 use super::rules::{Survey, key};
 use super::tree::Tree;
 use super::var_files::Deployment;
-use super::{CandidateDetail, DeclaredBackend, places, resources};
+use super::{Candidate, CheckedState, DeclaredBackend, StatePresence, places, resources};
 use crate::formats::protocol::state_checks::{
     DEFAULT_WORKSPACE, EMPTY_SUFFIX, Located, Probe, StateCheck, StateReport,
 };
@@ -27,34 +26,10 @@ const FOREIGN: &str = "its backend has a state of other resources than its code 
 const DESTROYED: &str = "its state has no resources, as after a destroy";
 const GENERATED: &str = "its code has no backend block, so its runs fail until you commit one or generate it with --build-command";
 
-/// Whether a candidate has a state in its backend.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum StatePresence {
-    Confirmed,
-    Absent,
-    Unchecked,
-}
-
-/// The result of a state check for one candidate.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct CheckedState {
-    pub status: StatePresence,
-    /// The object that holds, or would hold, the state.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub location: Option<String>,
-    /// Why it is unchecked, or what a confirmation assumes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-    /// Whether the state is `absent` because it has no resources, as after a destroy.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_destroyed: bool,
-}
-
 /// What one executor checks, and the cloud accounts that those stacks would get.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct CheckGroup {
-    pub(crate) workspace: super::EntryBody,
+    pub(crate) workspace: super::ImportEntry,
     pub(crate) check: StateCheck,
 }
 
@@ -104,30 +79,30 @@ impl Observed {
         &self,
         (survey, tree): (&Survey<'_>, &Tree),
         existing: &[Known],
-        candidates: &mut [CandidateDetail],
+        candidates: &mut [Candidate],
     ) -> Vec<String> {
         let all = self
             .objects
             .iter()
             .flat_map(|(bucket, objects)| objects.iter().map(move |object| format!("{bucket}/{object}")));
         let mut listed = BTreeSet::from_iter(all);
-        let mut claims = BTreeMap::<String, Vec<&mut CandidateDetail>>::new();
-        for detail in candidates.iter_mut().filter(|one| one.candidate.kind == WorkspaceKind::Terraform) {
-            let checked = self.check((survey, tree), existing, detail);
+        let mut claims = BTreeMap::<String, Vec<&mut Candidate>>::new();
+        for candidate in candidates.iter_mut().filter(|one| one.kind == WorkspaceKind::Terraform) {
+            let checked = self.check((survey, tree), existing, candidate);
             let location = checked.location.clone().filter(|location| listed.contains(location));
-            detail.settings.state_check = Some(checked);
+            candidate.settings.state_check = Some(checked);
             if let Some(location) = location {
                 // With a state of its own, it would create every resource again.
-                if detail.candidate.backend.is_none() && detail.settings.wrapper.is_none() {
-                    detail.candidate.backend = Some(DeclaredBackend {
+                if candidate.backend.is_none() && candidate.settings.wrapper.is_none() {
+                    candidate.backend = Some(DeclaredBackend {
                         kind: "s3".into(),
                         location: location.clone(),
                         is_foreign: true,
                     });
-                    detail.candidate.warnings.push(GENERATED.into());
-                    detail.settings.state_mode.get_or_insert(StateMode::External);
+                    candidate.warnings.push(GENERATED.into());
+                    candidate.settings.state_mode.get_or_insert(StateMode::External);
                 }
-                claims.entry(location).or_default().push(detail);
+                claims.entry(location).or_default().push(candidate);
             }
         }
         for rivals in claims.values_mut().filter(|rivals| rivals.len() > 1) {
@@ -139,14 +114,13 @@ impl Observed {
         }
         listed.retain(|location| !claims.contains_key(location) && owner(existing, location).is_none());
         let claimed = BTreeSet::from_iter(claims.keys().cloned());
-        let deployed =
-            BTreeSet::from_iter(claims.into_values().flatten().map(|one| one.candidate.path.clone()));
-        for detail in candidates {
+        let deployed = BTreeSet::from_iter(claims.into_values().flatten().map(|one| one.path.clone()));
+        for candidate in candidates {
             self.doubt_absence(
                 (survey, tree),
                 (&listed, &claimed),
-                deployed.contains(&detail.candidate.path),
-                detail,
+                deployed.contains(&candidate.path),
+                candidate,
             );
         }
         listed.into_iter().collect()
@@ -158,17 +132,17 @@ impl Observed {
         (survey, tree): (&Survey<'_>, &Tree),
         (unclaimed, claimed): (&BTreeSet<String>, &BTreeSet<String>),
         is_directory_deployed: bool,
-        detail: &mut CandidateDetail,
+        candidate: &mut Candidate,
     ) {
-        let Some(checked) = &mut detail.settings.state_check else { return };
+        let Some(checked) = &mut candidate.settings.state_check else { return };
         if checked.location.as_ref().is_some_and(|at| claimed.contains(at)) {
             return;
         }
-        let declared = resources::declared(survey, tree, key(&detail.candidate.path));
+        let declared = resources::declared(survey, tree, key(&candidate.path));
         let is_similar =
             |at: &&String| self.samples.get(*at).is_some_and(|sample| resources::has_most(declared, sample));
         let Some(other) = unclaimed.iter().find(is_similar) else { return };
-        detail.settings.unmatched_state = Some(other.clone());
+        candidate.settings.unmatched_state = Some(other.clone());
         if checked.status == StatePresence::Absent && !is_directory_deployed {
             checked.status = StatePresence::Unchecked;
             checked.reason =
@@ -180,7 +154,7 @@ impl Observed {
         &self,
         (survey, tree): (&Survey<'_>, &Tree),
         existing: &[Known],
-        detail: &CandidateDetail,
+        candidate: &Candidate,
     ) -> CheckedState {
         let unchecked = |reason: &str| CheckedState {
             status: StatePresence::Unchecked,
@@ -188,26 +162,26 @@ impl Observed {
             reason: Some(reason.into()),
             is_destroyed: false,
         };
-        let path = key(&detail.candidate.path);
-        let located = match probe_of(survey, detail).map(|probe| self.backends.get(&probe)) {
+        let path = key(&candidate.path);
+        let located = match probe_of(survey, candidate).map(|probe| self.backends.get(&probe)) {
             None => return unchecked("it has no backend that can be listed"),
             Some(None) => return unchecked("it was not part of the check"),
             Some(Some(Err(why))) => return unchecked(why),
             Some(Some(Ok(located))) => located,
         };
-        let Some((bucket, key)) = place(located, &detail.deployment) else {
+        let Some((bucket, key)) = place(located, &candidate.deployment) else {
             let reason = "its backend is partial, and no state matches both its name and its resources";
             return unchecked(located.gap.as_deref().unwrap_or(reason));
         };
-        let workspace = imported(existing, detail)
-            .map_or(&detail.candidate.terraform_workspace, |known| &known.workspace.terraform_workspace);
+        let workspace = imported(existing, candidate)
+            .map_or(&candidate.terraform_workspace, |known| &known.workspace.terraform_workspace);
         let object = located.layout.object(&key, workspace.as_deref().unwrap_or(DEFAULT_WORKSPACE));
         let location = format!("{bucket}/{object}");
         let (exists, sample) = (self.objects(&bucket).contains(&object), self.samples.get(&location));
-        let owner = owner(existing, &location).filter(|_| !detail.candidate.already_imported);
+        let owner = owner(existing, &location).filter(|_| !candidate.already_imported);
         let doubts = [
             located.gap.clone().filter(|_| !exists),
-            detail.deployment.doubt.clone(),
+            candidate.deployment.doubt.clone(),
             owner.map(|name| format!("the workspace {name} has this state")),
             sample.filter(|sample| resources::has_none(survey, tree, path, sample)).map(|_| FOREIGN.into()),
         ];
@@ -247,25 +221,25 @@ pub(super) fn place(located: &Located, deployment: &Deployment) -> Option<(Strin
 pub(super) fn groups(
     survey: &Survey<'_>,
     existing: &[Known],
-    candidates: &[CandidateDetail],
-    stacks: Vec<super::EntryBody>,
+    candidates: &[Candidate],
+    stacks: Vec<super::ImportEntry>,
 ) -> Vec<CheckGroup> {
-    let entry = |detail: &CandidateDetail| {
-        let CandidateDetail { candidate, settings, .. } = detail;
-        let account = imported(existing, detail)
+    let entry = |candidate: &Candidate| {
+        let account = imported(existing, candidate)
             .map_or(&candidate.aws_account_id, |known| &known.workspace.aws_account_id);
-        super::EntryBody {
+        super::ImportEntry {
             aws_account_id: Some(account.clone()),
-            gcp_project_id: settings.gcp_project_id.clone(),
-            azure_subscription_id: settings.azure_subscription_id.clone(),
-            ..super::ImportEntry::from(candidate.clone()).into()
+            gcp_project_id: candidate.settings.gcp_project_id.clone(),
+            azure_subscription_id: candidate.settings.azure_subscription_id.clone(),
+            ..super::ImportEntry::from(candidate)
         }
     };
-    let probes =
-        candidates.iter().filter_map(|detail| Some((entry(detail), Some(probe_of(survey, detail)?))));
+    let probes = candidates
+        .iter()
+        .filter_map(|candidate| Some((entry(candidate), Some(probe_of(survey, candidate)?))));
     let mut groups = BTreeMap::new();
     for (workspace, probe) in probes.chain(stacks.into_iter().map(|stack| (stack, None))) {
-        let (path, super::EntryBody { aws_account_id, gcp_project_id, azure_subscription_id, .. }) =
+        let (path, super::ImportEntry { aws_account_id, gcp_project_id, azure_subscription_id, .. }) =
             (workspace.path.clone(), workspace.clone());
         let accounts = (aws_account_id, gcp_project_id, azure_subscription_id, places::clouds_of(&path));
         let check = &mut groups
@@ -313,17 +287,11 @@ pub(super) fn probe(
     })
 }
 
-fn probe_of(
-    survey: &Survey<'_>,
-    CandidateDetail { candidate, settings, .. }: &CandidateDetail,
-) -> Option<Probe> {
-    probe(survey, &candidate.path, &candidate.var_files, &settings.variant)
+fn probe_of(survey: &Survey<'_>, candidate: &Candidate) -> Option<Probe> {
+    probe(survey, &candidate.path, &candidate.var_files, &candidate.settings.variant)
 }
 
-fn imported<'k>(
-    existing: &'k [Known],
-    CandidateDetail { candidate, .. }: &CandidateDetail,
-) -> Option<&'k Known> {
+fn imported<'k>(existing: &'k [Known], candidate: &Candidate) -> Option<&'k Known> {
     let is_same = |known: &&Known| {
         known.workspace.name == candidate.name && known.workspace.tf_working_dir == candidate.path
     };

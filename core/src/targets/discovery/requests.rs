@@ -1,11 +1,10 @@
-//! The request bodies of discovery and import. They extend the types in `model`, which cannot get more fields.
+//! The request bodies of discovery and import.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::details::MovedWorkspace;
-use super::{DeclaredBackend, DiscoverRequest, ImportEntry, ImportRequest};
+use super::{Candidate, DeclaredBackend, MovedWorkspace};
 use crate::formats::ids::{ClusterId, WorkspaceId};
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::platform::secrets::SecretText;
@@ -16,8 +15,7 @@ use crate::targets::workspaces::{Tool, WorkspaceKind};
 /// Request to scan a repository for workspaces.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = DiscoverRequest)]
-pub struct DiscoverBody {
+pub struct DiscoverRequest {
     /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
     pub repo_url: String,
     /// Branch or tag; the repository's default branch if absent.
@@ -32,7 +30,7 @@ pub struct DiscoverBody {
     pub token: Option<SecretText>,
     /// Previews the import of these entries. Default: all candidates.
     #[serde(default)]
-    pub entries: Option<Vec<EntryBody>>,
+    pub entries: Option<Vec<ImportEntry>>,
     /// Ignores `atlantis.yaml`, such as when it is malformed.
     #[serde(default)]
     pub ignore_atlantis: bool,
@@ -55,8 +53,7 @@ pub struct DiscoverBody {
 /// Request to import workspaces from a repository.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = ImportRequest)]
-pub struct ImportBody {
+pub struct ImportRequest {
     /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
     pub repo_url: String,
     /// Branch or tag; the repository's default branch if absent.
@@ -71,7 +68,7 @@ pub struct ImportBody {
     pub token: Option<SecretText>,
     /// Directories to import. Default: all candidates that discovery finds.
     #[serde(default)]
-    pub entries: Option<Vec<EntryBody>>,
+    pub entries: Option<Vec<ImportEntry>>,
     /// Registered Kubernetes cluster for the Helm workspaces whose entries specify none.
     #[serde(default)]
     pub cluster_id: Option<ClusterId>,
@@ -103,8 +100,7 @@ pub struct ImportBody {
 /// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = ImportEntry)]
-pub struct EntryBody {
+pub struct ImportEntry {
     /// The directory in the repository.
     pub path: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -198,60 +194,22 @@ pub struct EntryBody {
     pub moved_from: Option<MovedWorkspace>,
 }
 
-impl From<DiscoverRequest> for DiscoverBody {
-    fn from(DiscoverRequest { repo_url, reference, username, token }: DiscoverRequest) -> Self {
+impl From<&Candidate> for ImportEntry {
+    /// Without the candidate's `settings`.
+    fn from(candidate: &Candidate) -> Self {
         Self {
-            repo_url,
-            reference,
-            username,
-            token,
-            entries: None,
-            assignments: Vec::new(),
-            accept_proposed: false,
-            each: BTreeMap::new(),
-            state_check_id: None,
-            ignore_atlantis: false,
-        }
-    }
-}
-
-impl From<ImportRequest> for ImportBody {
-    fn from(request: ImportRequest) -> Self {
-        let ImportRequest { repo_url, reference, username, token, entries, cluster_id } = request;
-        let entries = entries.map(|entries| entries.into_iter().map(EntryBody::from).collect());
-        Self {
-            repo_url,
-            reference,
-            username,
-            token,
-            entries,
-            cluster_id,
-            keep_backend: false,
-            include_new: false,
-            assignments: Vec::new(),
-            accept_proposed: false,
-            each: BTreeMap::new(),
-            state_check_id: None,
-            ignore_atlantis: false,
-        }
-    }
-}
-
-impl From<ImportEntry> for EntryBody {
-    fn from(entry: ImportEntry) -> Self {
-        Self {
-            path: entry.path,
-            name: entry.name,
-            aws_account_id: entry.aws_account_id,
-            region: entry.region,
-            environment: entry.environment,
-            kind: entry.kind,
-            var_files: entry.var_files,
-            terraform_workspace: entry.terraform_workspace,
-            tool: entry.tool,
-            cluster_id: entry.cluster_id,
-            environment_guessed: entry.environment_guessed,
-            already_imported: entry.already_imported,
+            path: candidate.path.clone(),
+            name: Some(candidate.name.clone()),
+            aws_account_id: Some(candidate.aws_account_id.clone()),
+            region: Some(candidate.region.clone()),
+            environment: Some(candidate.environment.clone()),
+            kind: Some(candidate.kind),
+            var_files: Some(candidate.var_files.clone()),
+            terraform_workspace: candidate.terraform_workspace.clone(),
+            tool: Some(candidate.tool),
+            cluster_id: candidate.cluster_id,
+            environment_guessed: candidate.environment_guessed,
+            already_imported: candidate.already_imported,
             ..Self::default()
         }
     }

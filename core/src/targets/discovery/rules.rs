@@ -9,7 +9,7 @@ use super::places::{GLOBAL, account_and_region};
 use super::selectors::{self, Selectors};
 use super::tree::{Tree, shown};
 use super::var_files::{self, Deployment};
-use super::{Candidate, DeclaredBackend, Oddity, SkippedEntry, names};
+use super::{Candidate, DeclaredBackend, Oddity, ProjectSettings, Readiness, SkippedEntry, names};
 use crate::formats::configurations::{Backend, backend_file, is_backend_file};
 use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{WorkspaceKind, check_working_dir};
@@ -22,7 +22,7 @@ pub(super) const SHARED_BACKEND: &str = "several workspaces share this backend b
                                          one; a state check finds their Terraform workspaces";
 
 /// What is in a repository.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Found {
     /// By path; at most [`CANDIDATES_MAX`].
     pub candidates: Vec<Candidate>,
@@ -110,13 +110,7 @@ impl<'t> Survey<'t> {
 
     /// All candidates, with names that are unique among them.
     pub(super) fn found(&self) -> Found {
-        self.found_with_deployments().0
-    }
-
-    /// Also returns the deployment of each candidate.
-    pub(super) fn found_with_deployments(&self) -> (Found, Vec<Deployment>) {
-        let (mut candidates, deployments): (Vec<_>, Vec<_>) =
-            self.roots.iter().flat_map(|root| self.candidates(shown(root))).unzip();
+        let mut candidates = Vec::from_iter(self.roots.iter().flat_map(|root| self.candidates(shown(root))));
         let (mut oddities, mut skipped) = (self.oddities.clone(), self.skipped.clone());
         let mut limit = |count: usize, max: usize, what: &str| {
             if count > max {
@@ -130,18 +124,15 @@ impl<'t> Survey<'t> {
         oddities.truncate(oddities.len() - self.oddities.len().saturating_sub(REPORTED_MAX));
         skipped.truncate(REPORTED_MAX);
         candidates.truncate(self.candidates_max);
-        self.rename(candidates.iter_mut().zip(&deployments).collect(), &BTreeSet::new());
-        (Found { candidates, oddities, skipped }, deployments)
+        self.rename(candidates.iter_mut().collect(), &BTreeSet::new());
+        Found { candidates, oddities, skipped }
     }
 
     /// The candidates in a directory, one for each deployment. Empty if there is no code in it.
-    pub(super) fn candidates(&self, path: &str) -> Vec<(Candidate, Deployment)> {
+    pub(super) fn candidates(&self, path: &str) -> Vec<Candidate> {
         let only = [Deployment::default()];
         let deployments = self.deployments.get(key(path)).map_or(only.as_slice(), Vec::as_slice);
-        deployments
-            .iter()
-            .filter_map(|deployment| Some((self.candidate(path, deployment)?, deployment.clone())))
-            .collect()
+        deployments.iter().filter_map(|deployment| self.candidate(path, deployment)).collect()
     }
 
     /// The candidate for one deployment of a directory. Its name may not be unique.
@@ -193,6 +184,11 @@ impl<'t> Survey<'t> {
                 .or(deployment.workspace.clone()),
             backend,
             already_imported: false,
+            settings: ProjectSettings { variant: deployment.variant.clone(), ..ProjectSettings::default() },
+            readiness: Readiness::default(),
+            moved_from: None,
+            listed_name: String::new(),
+            deployment: deployment.clone(),
         })
     }
 
@@ -220,13 +216,13 @@ impl<'t> Survey<'t> {
     }
 
     /// Gives the candidates names that differ from each other and from `taken`.
-    pub(super) fn rename(&self, candidates: Vec<(&mut Candidate, &Deployment)>, taken: &BTreeSet<String>) {
+    pub(super) fn rename(&self, candidates: Vec<&mut Candidate>, taken: &BTreeSet<String>) {
         let choices = Vec::from_iter(
             candidates
                 .iter()
-                .map(|(one, deployment)| names::choices(key(&one.path), &deployment.label, self.repository)),
+                .map(|one| names::choices(key(&one.path), &one.deployment.label, self.repository)),
         );
-        for ((candidate, _), name) in candidates.into_iter().zip(names::unique(&choices, taken)) {
+        for (candidate, name) in candidates.into_iter().zip(names::unique(&choices, taken)) {
             candidate.name = name;
         }
     }

@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::dependencies::UPSTREAM_MAX;
 use super::places::clouds_of;
 use super::selectors::{Selectors, VALUES_MAX, WORKSPACE};
-use super::{DiscoverBody, EntryBody, ImportBody};
+use super::{DiscoverRequest, ImportEntry, ImportRequest};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, TaskId};
 use crate::formats::inputs::check_trigger_paths;
@@ -44,7 +44,7 @@ pub(super) struct Payload {
     /// The login was removed, some time after the task had finished: its replay fails and says so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub login_removed: bool,
-    pub entries: Option<Vec<EntryBody>>,
+    pub entries: Option<Vec<ImportEntry>>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ignore_atlantis: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -79,9 +79,9 @@ pub async fn start_discovery(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
-    request: DiscoverBody,
+    request: DiscoverRequest,
 ) -> Result<TaskId, WorkspaceError> {
-    let DiscoverBody {
+    let DiscoverRequest {
         repo_url,
         reference,
         username,
@@ -93,7 +93,7 @@ pub async fn start_discovery(
         entries,
         state_check_id,
     } = request;
-    let asked = ImportBody {
+    let asked = ImportRequest {
         repo_url,
         reference,
         username,
@@ -117,13 +117,13 @@ pub async fn start_import(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
-    request: ImportBody,
+    request: ImportRequest,
 ) -> Result<TaskId, WorkspaceError> {
     enqueue(tx, deps, ctx, TaskKind::WorkspaceImport, request).await
 }
 
 /// The settings that an entry or a candidate asks for, before they are checked.
-pub(crate) fn settings_for(entry: EntryBody, repo_url: &str, repo_ref: &str) -> NewWorkspace {
+pub(crate) fn settings_for(entry: ImportEntry, repo_url: &str, repo_ref: &str) -> NewWorkspace {
     let global = || "global".to_owned();
     // Taken only if they are registered, when the workspace is stored.
     let (azure_subscription_id, gcp_project_id) = clouds_of(&entry.path);
@@ -168,7 +168,7 @@ async fn enqueue(
     deps: &Deps,
     ctx: &Ctx,
     kind: TaskKind,
-    mut asked: ImportBody,
+    mut asked: ImportRequest,
 ) -> Result<TaskId, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let unit = ctx.unit()?;
@@ -240,7 +240,11 @@ fn check_selectors(selectors: &Selectors) -> Result<(), String> {
     selectors.values().flatten().try_for_each(|value| check_value(value))
 }
 
-async fn check_clusters(tx: &Tx<'_>, unit: BusinessUnitId, asked: &ImportBody) -> Result<(), WorkspaceError> {
+async fn check_clusters(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    asked: &ImportRequest,
+) -> Result<(), WorkspaceError> {
     const REASON: &str = "is not registered in this business unit";
     let entries = asked.entries.as_deref().unwrap_or_default();
     let ids: Vec<ClusterId> =
@@ -300,7 +304,7 @@ fn login(
 }
 
 /// Every field as strictly as when a workspace is made.
-fn check_entries(entries: &[EntryBody], repo_url: &str, deps: &Deps) -> Result<(), InvalidField> {
+fn check_entries(entries: &[ImportEntry], repo_url: &str, deps: &Deps) -> Result<(), InvalidField> {
     if entries.is_empty() || entries.len() > ENTRIES_MAX {
         return Err(InvalidField::new("entries", "must have 1 to 1,000 entries; omit it to import all"));
     }

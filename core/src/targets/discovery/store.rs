@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::json;
 use tokio_postgres::types::Json;
 
-use super::CandidateDetail;
+use super::Candidate;
 use super::comparison::model::Estate;
 use super::comparison::rules::Stored;
 use super::listing::Locations;
@@ -70,7 +70,7 @@ const SET_ORIGINS: &str = "
 /// Records where each workspace's state is, which other state may be its own, and its Atlantis project.
 pub(super) async fn set_origins(
     query: &impl Query,
-    all: Vec<(WorkspaceId, &CandidateDetail)>,
+    all: Vec<(WorkspaceId, &Candidate)>,
 ) -> Result<(), DbError> {
     let rows = all.into_iter().map(|(id, one)| {
         json!({

@@ -4,15 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::details::ImportGain;
 use super::listing::Known;
 use super::needs::Supplies;
+use super::outcomes::ImportGain;
 use super::service::{Payload, settings_for};
 use super::tree::Tree;
 use super::{
-    Candidate, CandidateDetail, CheckedState, DiscoveryOutcome, EntryBody, ImportEntry, ImportOutcome,
-    ImportedWorkspace, ImportedWorkspaceDetail, SkippedEntry, StatePresence, analysis, atlantis,
-    dependencies, directories, entries, store, unit_edges, unit_imports,
+    Candidate, CheckedState, DiscoveryOutcome, ImportEntry, ImportOutcome, ImportedWorkspace, SkippedEntry,
+    StatePresence, analysis, atlantis, dependencies, directories, entries, store, unit_edges, unit_imports,
 };
 use crate::Deps;
 use crate::formats::forges::repository_key;
@@ -31,14 +30,14 @@ use crate::targets::workspaces::{RepoUrl, Settings, WorkspaceKind};
 const MISSING_CLUSTER: &str =
     "runs need a cluster; set it with plumb workspace update NAME --cluster CLUSTER";
 
-/// Discovers the candidates of a repository: a [`Discovered`](super::Discovered) with additional fields.
+/// Discovers the candidates of a repository: a [`DiscoveryOutcome`].
 #[plumbline_macros::boxed]
 pub async fn look(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     Ok(json!(discover(deps, task, &payload(task)?).await?.0))
 }
 
-/// Creates workspaces for the request's entries, or for every candidate: an [`ImportResult`](super::ImportResult) with
-/// additional fields. A repeated attempt gives the same result and no second workspace.
+/// Creates workspaces for the request's entries, or for every candidate: an [`ImportOutcome`].
+/// A repeated attempt gives the same result and no second workspace.
 #[plumbline_macros::boxed]
 pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload = payload(task)?;
@@ -65,26 +64,26 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         is_connected,
         atlantis: found.atlantis,
     };
-    let (valid, details) = validate(deps, task, &payload, &found.reference, found.candidates, &mut outcome);
+    let (valid, chosen) = validate(deps, task, &payload, &found.reference, found.candidates, &mut outcome);
     let mut made = BTreeMap::new();
-    for (workspaces, details) in valid.chunks(BATCH_MAX).zip(details.chunks(BATCH_MAX)) {
+    for (workspaces, chosen) in valid.chunks(BATCH_MAX).zip(chosen.chunks(BATCH_MAX)) {
         let batch =
             Batch { unit: task.business_unit_id, actor: &payload.actor, lease: task.lease, workspaces };
         made.extend(
             deps.db
-                .transaction(async |tx| store_batch(tx, &batch, details).await)
+                .transaction(async |tx| store_batch(tx, &batch, chosen).await)
                 .await
                 .map_err(not_stored)?,
         );
     }
     let mut created = Vec::new();
-    for ((id, _), detail) in valid.into_iter().zip(details) {
+    for ((id, _), candidate) in valid.into_iter().zip(chosen) {
         if let Some(shift) = made.get(&id) {
-            ImportGain::add(&mut outcome.gained, &detail.candidate.name, &shift.gained);
-            created.push((id, detail));
+            ImportGain::add(&mut outcome.gained, &candidate.name, &shift.gained);
+            created.push((id, candidate));
         } else {
             let reason = "a workspace already exists for this directory, account, region and environment";
-            outcome.skipped.push(skipped_entry(detail, reason));
+            outcome.skipped.push(skipped_entry(candidate, reason));
         }
     }
     // Dependencies can cross batches, so they are stored last.
@@ -99,27 +98,27 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         });
         outcome.updated = updated.await.map_err(not_stored)?;
     }
-    outcome.created = created.into_iter().map(|(id, detail)| imported(id, detail)).collect();
+    outcome.created = created.into_iter().map(|(id, candidate)| imported(id, candidate)).collect();
     Ok(json!(outcome))
 }
 
-/// `details` is in the order of the batch.
+/// `chosen` is in the order of the batch.
 async fn store_batch(
     tx: &Tx<'_>,
     batch: &Batch<'_>,
-    details: &[CandidateDetail],
+    chosen: &[Candidate],
 ) -> Result<BTreeMap<WorkspaceId, Shift>, ImportError> {
-    let findings = details.iter().map(|one| Findings {
+    let findings = chosen.iter().map(|one| Findings {
         backend: one.backend(),
         variant: one.settings.variant.clone(),
-        is_environment_guessed: one.candidate.environment_guessed,
+        is_environment_guessed: one.environment_guessed,
     });
     let findings = Vec::from_iter(findings);
     let made = imports::import(tx, batch, &findings).await?;
-    let with_state = batch.workspaces.iter().zip(details).filter(|(_, one)| one.readiness.needs_state());
+    let with_state = batch.workspaces.iter().zip(chosen).filter(|(_, one)| one.readiness.needs_state());
     let with_state = Vec::from_iter(with_state.map(|((id, _), _)| *id));
     store::set_declares_state(tx, with_state, true).await?;
-    store::set_origins(tx, batch.workspaces.iter().map(|(id, _)| *id).zip(details).collect()).await?;
+    store::set_origins(tx, batch.workspaces.iter().map(|(id, _)| *id).zip(chosen).collect()).await?;
     Ok(made)
 }
 
@@ -129,28 +128,27 @@ fn validate(
     task: &ClaimedTask,
     payload: &Payload,
     reference: &str,
-    candidates: Vec<CandidateDetail>,
+    candidates: Vec<Candidate>,
     outcome: &mut ImportOutcome,
-) -> (Vec<(WorkspaceId, Settings)>, Vec<CandidateDetail>) {
-    let (mut valid, mut details) = (Vec::<(WorkspaceId, Settings)>::new(), Vec::<CandidateDetail>::new());
-    for mut detail in candidates {
-        let candidate = &mut detail.candidate;
+) -> (Vec<(WorkspaceId, Settings)>, Vec<Candidate>) {
+    let (mut valid, mut chosen) = (Vec::<(WorkspaceId, Settings)>::new(), Vec::<Candidate>::new());
+    for mut candidate in candidates {
         if candidate.kind == WorkspaceKind::Helm {
             candidate.cluster_id = candidate.cluster_id.or(payload.cluster_id);
             candidate.warnings.extend(candidate.cluster_id.is_none().then(|| MISSING_CLUSTER.to_owned()));
         }
-        let tool_version = detail.settings.tool_version.clone();
+        let tool_version = candidate.settings.tool_version.clone();
         let (gcp_project_id, azure_subscription_id) =
-            (detail.settings.gcp_project_id.clone(), detail.settings.azure_subscription_id.clone());
-        let entry = EntryBody {
+            (candidate.settings.gcp_project_id.clone(), candidate.settings.azure_subscription_id.clone());
+        let entry = ImportEntry {
             gcp_project_id,
             azure_subscription_id,
             tool_version,
-            ..ImportEntry::from(candidate.clone()).into()
+            ..ImportEntry::from(&candidate)
         };
         let settings =
             Settings::validate(settings_for(entry, &payload.repo_url, reference), deps.local_repos());
-        let reason = match (settings, &detail.moved_from) {
+        let reason = match (settings, &candidate.moved_from) {
             _ if candidate.already_imported => format!("already imported as {}", candidate.name),
             (_, None)
                 if payload.entries.is_none()
@@ -160,7 +158,7 @@ fn validate(
                         location: Some(at),
                         is_destroyed,
                         ..
-                    }) = &detail.settings.state_check =>
+                    }) = &candidate.settings.state_check =>
             {
                 format!(
                     "{} has {} state in {at}",
@@ -169,22 +167,23 @@ fn validate(
                 )
             }
             (_, Some(moved)) => moved.to_string(),
-            _ if let Err(reason) = crate::formats::programs::check(&detail.settings.programs) => {
+            _ if let Err(reason) = crate::formats::programs::check(&candidate.settings.programs) => {
                 outcome.failed += 1;
                 format!("programs: {reason}")
             }
             (Ok(settings), None) => {
-                let new = Existing { variant: detail.settings.variant.clone(), ..Existing::from(&settings) };
+                let new =
+                    Existing { variant: candidate.settings.variant.clone(), ..Existing::from(&settings) };
                 let id = derived_id(deps, task, &payload.repo_url, &new);
-                match valid.iter().position(|(other, _)| *other == id).map(|at| &details[at]) {
+                match valid.iter().position(|(other, _)| *other == id).map(|at| &chosen[at]) {
                     None => {
                         valid.push((id, settings));
-                        details.push(detail);
+                        chosen.push(candidate);
                         continue;
                     }
-                    Some(first) if first.settings.atlantis_project != detail.settings.atlantis_project => {
+                    Some(first) if first.settings.atlantis_project != candidate.settings.atlantis_project => {
                         outcome.failed += 1;
-                        atlantis::same_as(&first.candidate.name)
+                        atlantis::same_as(&first.name)
                     }
                     Some(_) => "listed more than once".into(),
                 }
@@ -194,9 +193,9 @@ fn validate(
                 wrong.to_string()
             }
         };
-        outcome.skipped.push(skipped_entry(detail, &reason));
+        outcome.skipped.push(skipped_entry(candidate, &reason));
     }
-    (valid, details)
+    (valid, chosen)
 }
 
 /// Stores and audits the Git triggers. `upstream` is in the order of `created`.
@@ -204,18 +203,17 @@ async fn store_settings(
     tx: &Tx<'_>,
     task: &ClaimedTask,
     payload: &Payload,
-    created: &[(WorkspaceId, CandidateDetail)],
+    created: &[(WorkspaceId, Candidate)],
     upstream: &[Vec<WorkspaceId>],
 ) -> Result<(), ImportError> {
-    let rows = created.iter().zip(upstream).map(|((id, CandidateDetail { settings, .. }), upstream)| {
-        store::Initial {
+    let rows =
+        created.iter().zip(upstream).map(|((id, Candidate { settings, .. }), upstream)| store::Initial {
             id: *id,
             trigger_paths: &settings.trigger_paths,
             depends_on: upstream,
             programs: &settings.programs,
             pull_request_plans: settings.pull_request_plans,
-        }
-    });
+        });
     let rows = Vec::from_iter(rows);
     let changed = store::set_initial(tx, task.business_unit_id, &rows).await?;
     tasks::service::lock_held(tx, task.lease).await?;
@@ -234,22 +232,26 @@ fn not_stored(error: ImportError) -> FailedAttempt {
     }
 }
 
-fn skipped_entry(detail: CandidateDetail, reason: &str) -> SkippedEntry {
+fn skipped_entry(candidate: Candidate, reason: &str) -> SkippedEntry {
     let project =
-        detail.settings.atlantis_project.map(|name| format!("project {name}: ")).unwrap_or_default();
-    SkippedEntry { path: detail.candidate.path, reason: format!("{project}{reason}") }
+        candidate.settings.atlantis_project.map(|name| format!("project {name}: ")).unwrap_or_default();
+    SkippedEntry { path: candidate.path, reason: format!("{project}{reason}") }
 }
 
-fn imported(
-    id: WorkspaceId,
-    CandidateDetail { candidate, readiness, settings, .. }: CandidateDetail,
-) -> ImportedWorkspaceDetail {
-    let Candidate { path, name, environment, environment_guessed, var_files, backend, warnings, .. } =
-        candidate;
-    let workspace =
-        ImportedWorkspace { id, path, name, environment, environment_guessed, var_files, backend, warnings };
-    let terraform_workspace = candidate.terraform_workspace.filter(|name| name != "default");
-    ImportedWorkspaceDetail { workspace, readiness, settings, terraform_workspace }
+fn imported(id: WorkspaceId, candidate: Candidate) -> ImportedWorkspace {
+    ImportedWorkspace {
+        id,
+        path: candidate.path,
+        name: candidate.name,
+        environment: candidate.environment,
+        environment_guessed: candidate.environment_guessed,
+        var_files: candidate.var_files,
+        backend: candidate.backend,
+        warnings: candidate.warnings,
+        settings: candidate.settings,
+        readiness: candidate.readiness,
+        terraform_workspace: candidate.terraform_workspace.filter(|name| name != "default"),
+    }
 }
 
 /// The candidates of the repository, or the completed entries if the request has any; the business unit's workspaces; and

@@ -31,7 +31,7 @@ fn only(file: &str) -> Candidate {
 
 fn oddity(file: &str) -> String {
     let mut found = discover([file], "infra");
-    assert_eq!(found.candidates, [], "{file}");
+    assert!(found.candidates.is_empty(), "{file}");
     assert_eq!(found.oddities.len(), 1, "{file}");
     found.oddities.remove(0).reason
 }
@@ -194,7 +194,7 @@ fn a_named_directory_is_found_where_discovery_does_not_look() {
     let at = |path: &str| {
         let mut found = survey.candidates(path);
         assert!(found.len() <= 1, "{path}: {found:?}");
-        found.pop().map(|(found, _)| (found.name, found.aws_account_id))
+        found.pop().map(|found| (found.name, found.aws_account_id))
     };
     assert_eq!(at("modules/vpc"), Some(("vpc".into(), "global".into())));
     assert_eq!(at("account-1/x"), Some(("x".into(), "global".into())));

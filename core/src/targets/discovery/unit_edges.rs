@@ -6,7 +6,7 @@ use super::dependencies::{UPSTREAM_MAX, cycle_warning};
 use super::listing::Known;
 use super::rules::{Survey, key};
 use super::tree::shown;
-use super::{CandidateDetail, UpdatedDependencies};
+use super::{Candidate, UpdatedDependencies};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::inputs::check_trigger_paths;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
@@ -20,9 +20,9 @@ pub(super) type Names = BTreeMap<String, Vec<(String, Stage)>>;
 pub(super) type Graph = BTreeMap<(String, Variant), Upstream>;
 
 impl Stage {
-    pub(super) fn of(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> Self {
+    pub(super) fn of(candidate: &Candidate) -> Self {
         Self {
-            variant: settings.variant.clone(),
+            variant: candidate.settings.variant.clone(),
             terraform_workspace: candidate.terraform_workspace.clone(),
             place: [&candidate.environment, &candidate.aws_account_id, &candidate.region].map(String::clone),
         }
@@ -61,7 +61,7 @@ pub(super) struct Changes {
     pub unshared: Vec<(WorkspaceId, WorkspaceId)>,
 }
 
-pub(super) fn names(listed: &[CandidateDetail], existing: &[Known]) -> Names {
+pub(super) fn names(listed: &[Candidate], existing: &[Known]) -> Names {
     let mut names = Names::new();
     let known = existing.iter().filter(|known| known.kind_on_branch.is_some());
     let known = known.map(|Known { workspace: one, .. }| {
@@ -74,7 +74,7 @@ pub(super) fn names(listed: &[CandidateDetail], existing: &[Known]) -> Names {
         (&one.tf_working_dir, &one.name, stage)
     });
     for (path, name, stage) in
-        known.chain(listed.iter().map(|one| (&one.candidate.path, &one.listed_name, Stage::of(one))))
+        known.chain(listed.iter().map(|one| (&one.path, &one.listed_name, Stage::of(one))))
     {
         let names = names.entry(path.clone()).or_default();
         if names.iter().all(|(other, _)| other != name) {
@@ -85,14 +85,14 @@ pub(super) fn names(listed: &[CandidateDetail], existing: &[Known]) -> Names {
 }
 
 /// Gives a unit's candidate its wrapper, its external state, its trigger paths and its `depends_on`.
-pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, detail: &mut CandidateDetail) {
-    let CandidateDetail { candidate, settings, .. } = detail;
+pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, candidate: &mut Candidate) {
     let Some(unit) = survey.directories.units.find(key(&candidate.path), &stage.variant) else { return };
-    (settings.wrapper, settings.state_mode) = (Some(Wrapper::Terragrunt), Some(StateMode::External));
+    (candidate.settings.wrapper, candidate.settings.state_mode) =
+        (Some(Wrapper::Terragrunt), Some(StateMode::External));
     // Change detection also reads them from the code, so a list that cannot be stored loses nothing.
     let paths = Vec::from_iter(unit.trigger_paths.iter().cloned());
-    if settings.trigger_paths.is_empty() && check_trigger_paths(&paths).is_ok() {
-        settings.trigger_paths = paths;
+    if candidate.settings.trigger_paths.is_empty() && check_trigger_paths(&paths).is_ok() {
+        candidate.settings.trigger_paths = paths;
     }
     for path in unit.dependencies.keys().map(|path| shown(path)) {
         let Some(upstream) = names.get(path) else {
@@ -103,7 +103,7 @@ pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, detail: &m
             continue;
         };
         let peers = stage.peers(upstream, |name| Relation {
-            is_upstream: settings.depends_on.contains(name),
+            is_upstream: candidate.settings.depends_on.contains(name),
             ..Relation::default()
         });
         if peers.is_empty() {
@@ -112,11 +112,11 @@ pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, detail: &m
             ));
         }
         for name in peers {
-            if settings.depends_on.contains(name) {
+            if candidate.settings.depends_on.contains(name) {
                 continue;
             }
-            if settings.depends_on.len() < UPSTREAM_MAX {
-                settings.depends_on.push(name.clone());
+            if candidate.settings.depends_on.len() < UPSTREAM_MAX {
+                candidate.settings.depends_on.push(name.clone());
             } else {
                 candidate.warnings.push(limit_warning(name));
             }
@@ -125,7 +125,7 @@ pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, detail: &m
 }
 
 /// `listed` adds the order that `atlantis.yaml` specifies.
-pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
+pub(super) fn graph(survey: &Survey<'_>, listed: &[Candidate]) -> Graph {
     let units = &survey.directories.units;
     let (mut graph, any) = (Graph::new(), Variant::default());
     let variants = units
@@ -146,9 +146,9 @@ pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
         let is_complete = unit.has_all_dependencies();
         graph.insert((shown(path).to_owned(), variant.clone()), Upstream { before, outputs, is_complete });
     }
-    let paths = BTreeMap::from_iter(listed.iter().map(|one| (&one.listed_name, &one.candidate.path)));
+    let paths = BTreeMap::from_iter(listed.iter().map(|one| (&one.listed_name, &one.path)));
     for one in listed {
-        if let Some(upstream) = graph.get_mut(&(one.candidate.path.clone(), one.settings.variant.clone())) {
+        if let Some(upstream) = graph.get_mut(&(one.path.clone(), one.settings.variant.clone())) {
             let ordered = one.settings.depends_on.iter().filter_map(|name| paths.get(name));
             upstream.before.extend(ordered.map(|path| (*path).clone()));
         }

@@ -18,7 +18,7 @@ use plumbline_core::orchestration::overviews::{
 use plumbline_core::orchestration::{unblocking, workspace_edits};
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::{Page, PageRequest};
-use plumbline_core::targets::discovery::{self, DiscoverBody, ImportBody};
+use plumbline_core::targets::discovery::{self, DiscoverRequest, ImportRequest};
 use plumbline_core::targets::workspaces::assignments::{self, AssignRequest, Assigned};
 use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
 use plumbline_core::targets::workspaces::writes::{self, Edit, Written};
@@ -297,13 +297,13 @@ impl TaskAccepted {
 }
 
 /// Scan a repository for directories that can be imported as workspaces.
-#[utoipa::path(post, path = "/workspaces/discover", tag = "workspaces", request_body = DiscoverBody,
+#[utoipa::path(post, path = "/workspaces/discover", tag = "workspaces", request_body = DiscoverRequest,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result lists the candidates.")))]
 async fn discover_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<DiscoverBody>,
+    once: Once<DiscoverRequest>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
         Ok(TaskAccepted::later(discovery::service::start_discovery(tx, &deps, &ctx, request).await?))
@@ -312,13 +312,13 @@ async fn discover_workspaces(
 }
 
 /// Import a repository's directories as workspaces.
-#[utoipa::path(post, path = "/workspaces/import", tag = "workspaces", request_body = ImportBody,
+#[utoipa::path(post, path = "/workspaces/import", tag = "workspaces", request_body = ImportRequest,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result covers each directory.")))]
 async fn import_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<ImportBody>,
+    once: Once<ImportRequest>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
         Ok(TaskAccepted::later(discovery::service::start_import(tx, &deps, &ctx, request).await?))

@@ -11,7 +11,7 @@ use crate::formats::ids::WorkspaceId;
 use crate::targets::discovery::listing::{self, Known};
 use crate::targets::discovery::needs::{self, Choices, Supplies};
 use crate::targets::discovery::unit_edges::{Edge, add_edge};
-use crate::targets::discovery::{CandidateDetail, EntryBody, ImportEntry, kept_backends, key};
+use crate::targets::discovery::{Candidate, ImportEntry, kept_backends, key};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Node {
@@ -31,28 +31,28 @@ impl Comparison<'_> {
             .any(|path| head.survey.roots.contains(path) && !self.base.is_broken(path, []))
         {
             new.retain(|at| {
-                let CandidateDetail { candidate, settings, .. } = &head.candidates[*at];
+                let candidate = &head.candidates[*at];
                 candidate.backend.is_some()
-                    || settings.wrapper.is_some()
-                    || settings.atlantis_project.is_some()
+                    || candidate.settings.wrapper.is_some()
+                    || candidate.settings.atlantis_project.is_some()
                     || head.is_broken(&candidate.path, [])
             });
         }
         if new.is_empty() {
             return;
         }
-        let mut details = Vec::from_iter(new.iter().map(|at| head.candidates[*at].clone()));
+        let mut candidates = Vec::from_iter(new.iter().map(|at| head.candidates[*at].clone()));
         let mut taken = self.names();
-        let colliding = details.iter_mut().filter(|one| !taken.insert(one.candidate.name.clone())).collect();
+        let colliding = candidates.iter_mut().filter(|one| !taken.insert(one.name.clone())).collect();
         listing::rename(&head.survey, colliding, &taken);
         // A kept backend needs no state, so the needs come first.
         needs::assess(
             (&head.survey, head.tree),
             (&[], &Supplies::default()),
             &Choices::default(),
-            &mut details,
+            &mut candidates,
         );
-        kept_backends::apply(&head.survey, true, &mut details);
+        kept_backends::apply(&head.survey, true, &mut candidates);
 
         let used = self
             .workspaces
@@ -60,10 +60,11 @@ impl Comparison<'_> {
             .iter()
             .flat_map(|known| [&self.base, head].map(|side| (known, side.stack_of(&known.workspace))));
         let (used, mut positions) = (Vec::from_iter(used), Vec::new());
-        for (at, detail) in new.iter().zip(details) {
+        for (at, candidate) in new.iter().zip(candidates) {
             let stack = &head.stacks[*at];
             let is_plain = stack.project.is_none() && head.within(&stack.directory).len() == 1;
-            match self.obstacle(stack, &used, &new).map_or_else(|| describe(detail, stack, is_plain), Err) {
+            match self.obstacle(stack, &used, &new).map_or_else(|| describe(candidate, stack, is_plain), Err)
+            {
                 Ok(added)
                     if within.is_none_or(|all| all.added.iter().any(|other| is_same(other, &added))) =>
                 {
@@ -148,14 +149,13 @@ fn is_same(one: &NewStack, other: &NewStack) -> bool {
         && (one.var_files.last() == other.var_files.last() || (one.is_plain && other.is_plain))
 }
 
-fn describe(detail: CandidateDetail, stack: &Stack, is_plain: bool) -> Result<NewStack, String> {
-    let (location, backend) = (detail.state_location().map(str::to_owned), detail.backend());
-    let CandidateDetail { candidate, settings, readiness, .. } = detail;
-    let valid = validate(EntryBody {
-        tool_version: settings.tool_version.clone(),
-        trigger_paths: Some(settings.trigger_paths.clone()),
-        variant: Some(settings.variant.clone()),
-        ..ImportEntry::from(candidate.clone()).into()
+fn describe(candidate: Candidate, stack: &Stack, is_plain: bool) -> Result<NewStack, String> {
+    let (location, backend) = (candidate.state_location().map(str::to_owned), candidate.backend());
+    let valid = validate(ImportEntry {
+        tool_version: candidate.settings.tool_version.clone(),
+        trigger_paths: Some(candidate.settings.trigger_paths.clone()),
+        variant: Some(candidate.settings.variant.clone()),
+        ..ImportEntry::from(&candidate)
     })?;
     Ok(NewStack {
         name: candidate.name,
@@ -165,16 +165,16 @@ fn describe(detail: CandidateDetail, stack: &Stack, is_plain: bool) -> Result<Ne
         is_environment_guessed: candidate.environment_guessed,
         region: candidate.region,
         tool: candidate.tool,
-        tool_version: settings.tool_version,
+        tool_version: candidate.settings.tool_version,
         var_files: valid.var_files().to_vec(),
         terraform_workspace: valid.terraform_workspace().map(str::to_owned),
-        variant: settings.variant,
+        variant: candidate.settings.variant,
         backend,
-        declares_state: readiness.needs_state(),
+        declares_state: candidate.readiness.needs_state(),
         location,
         state: stack.state.clone(),
-        trigger_paths: settings.trigger_paths,
-        atlantis_project: settings.link,
+        trigger_paths: candidate.settings.trigger_paths,
+        atlantis_project: candidate.settings.link,
         is_plain,
         upstream: Vec::new(),
         new_upstream: Vec::new(),

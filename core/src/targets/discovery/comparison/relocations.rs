@@ -7,7 +7,7 @@ use crate::formats::inputs::check_trigger_paths;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::service::settings_for;
 use crate::targets::discovery::var_files::relative;
-use crate::targets::discovery::{EntryBody, key};
+use crate::targets::discovery::{ImportEntry, key};
 use crate::targets::workspaces::imports::Existing;
 use crate::targets::workspaces::{LocalRepos, Settings};
 
@@ -67,7 +67,7 @@ impl Comparison<'_> {
             let dropped = stored.trigger_paths.iter().filter(|path| atlantis::FILES.contains(&path.as_str()));
             trigger_paths
                 .extend(Vec::from_iter(dropped.filter(|path| !trigger_paths.contains(path)).cloned()));
-            tool = changed(&old.candidate.tool, new.candidate.tool);
+            tool = changed(&old.tool, new.tool);
             tool_version = changed(&old.settings.tool_version, new.settings.tool_version.clone());
         }
         Relocation {
@@ -104,13 +104,13 @@ impl Comparison<'_> {
                 twin.workspace.name
             ));
         }
-        let entry = EntryBody {
+        let entry = ImportEntry {
             path: new.tf_working_dir,
             var_files: Some(new.var_files),
             variant: Some(new.variant),
             tool_version: to.tool_version.clone().flatten(),
             trigger_paths: to.trigger_paths.clone(),
-            ..EntryBody::default()
+            ..ImportEntry::default()
         };
         validate(entry).map(drop)
     }
@@ -137,7 +137,7 @@ impl Relocation {
 }
 
 /// The error is the reason for the user.
-pub(super) fn validate(entry: EntryBody) -> Result<Settings, String> {
+pub(super) fn validate(entry: ImportEntry) -> Result<Settings, String> {
     check_trigger_paths(entry.trigger_paths.as_deref().unwrap_or_default())
         .map_err(|reason| format!("trigger_paths: {reason}"))?;
     entry.variant.iter().try_for_each(|variant| variant.check(&entry.path))?;

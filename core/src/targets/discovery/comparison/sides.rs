@@ -11,7 +11,7 @@ use crate::targets::discovery::listing::{self, Known, Listing};
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::selectors::Selectors;
 use crate::targets::discovery::tree::{Tree, ancestors, split};
-use crate::targets::discovery::{CandidateDetail, Oddity, atlantis, needs};
+use crate::targets::discovery::{Candidate, Oddity, atlantis, needs};
 use crate::targets::workspaces::imports::Existing;
 use crate::targets::workspaces::variants::Variant;
 
@@ -19,7 +19,7 @@ pub(super) struct Side<'t> {
     pub tree: &'t Tree,
     pub survey: Survey<'t>,
     /// Sorted by directory.
-    pub candidates: Vec<CandidateDetail>,
+    pub candidates: Vec<Candidate>,
     /// One for each candidate.
     pub stacks: Vec<Stack>,
     pub errors: Vec<Oddity>,
@@ -81,19 +81,16 @@ impl<'t> Side<'t> {
             listing::list(&survey, tree, file, &workspaces.branch, &workspaces.foreign);
         let projects = projects(tree, file);
         let mut side = Self { tree, survey, candidates, stacks: Vec::new(), errors, projects };
-        let stacks =
-            side.candidates.iter().map(|CandidateDetail { candidate: one, settings, deployment, .. }| {
-                Stack {
-                    project: settings.atlantis_project.clone(),
-                    label: deployment.label.clone(),
-                    ..side.stack(
-                        &one.path,
-                        &one.var_files,
-                        one.terraform_workspace.as_deref(),
-                        settings.variant.clone(),
-                    )
-                }
-            });
+        let stacks = side.candidates.iter().map(|one| Stack {
+            project: one.settings.atlantis_project.clone(),
+            label: one.deployment.label.clone(),
+            ..side.stack(
+                &one.path,
+                &one.var_files,
+                one.terraform_workspace.as_deref(),
+                one.settings.variant.clone(),
+            )
+        });
         side.stacks = stacks.collect();
         for at in 0..side.stacks.len() {
             let (one, mut siblings) = (&side.stacks[at], side.within(&side.stacks[at].directory));

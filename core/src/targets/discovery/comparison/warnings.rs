@@ -44,7 +44,7 @@ impl Comparison<'_> {
             let withheld = Vec::from_iter(own.flat_map(|known| self.withheld(known, at)));
             let candidate = &self.head.candidates[at];
             let hold = candidate.settings.pull_request_plans.filter(|_| owners.is_none()).map(hold_warning);
-            let texts = candidate.candidate.warnings.iter().filter(|text| *text != AUTOPLAN_DISABLED);
+            let texts = candidate.warnings.iter().filter(|text| *text != AUTOPLAN_DISABLED);
             all.extend(texts.chain(&kept).chain(&withheld).chain(&hold).map(|text| ImportWarning {
                 subject: project.clone(),
                 path: stack.directory.clone(),

@@ -12,7 +12,7 @@ use crate::formats::text::truncate;
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::tree::{Tree, shown};
 use crate::targets::discovery::var_files::Deployment;
-use crate::targets::discovery::{CandidateDetail, DeclaredBackend};
+use crate::targets::discovery::{Candidate, DeclaredBackend};
 use crate::targets::variables::VariableCategory;
 use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
@@ -91,23 +91,23 @@ impl Declarations {
             return Self::unread(&format!("the directory {directory} has no Terraform code"));
         };
         candidate.tool = tool;
-        let detail = CandidateDetail::new((candidate, deployment));
+
         let mut reader = Reader::new(survey, tree);
-        let stack = reader.stack(&detail, var_files, &Variables::default());
+        let stack = reader.stack(&candidate, var_files, &Variables::default());
         let mut problems = problems(survey, &stack);
-        let mut variables = variables((survey, &reader), &detail, &stack);
+        let mut variables = variables((survey, &reader), &candidate, &stack);
         variables.sort_by_key(|variable| !variable.is_required);
         if variables.len() > VARIABLES_MAX {
             problems.push(format!("only {VARIABLES_MAX} of {} variables are listed", variables.len()));
             variables.truncate(VARIABLES_MAX);
         }
-        let needs = Vec::from_iter(state_need(&detail, &stack, &Supplied::default(), ""));
+        let needs = Vec::from_iter(state_need(&candidate, &stack, &Supplied::default(), ""));
         let clouds = accounts::clouds(&stack, None).into_iter().map(|cloud| match cloud {
             Cloud::Aws => "aws",
             Cloud::Google => "gcp",
             Cloud::Azure => "azure",
         });
-        let backend = detail.candidate.backend;
+        let backend = candidate.backend;
         Self {
             commit_sha: None,
             workspace_version: None,
@@ -118,7 +118,7 @@ impl Declarations {
             can_keep_backend: stack.is_unit
                 || backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
             backend,
-            backend_file: survey.backend_file(&detail.candidate.path, var_files, &detail.settings.variant),
+            backend_file: survey.backend_file(&candidate.path, var_files, &candidate.settings.variant),
             declares_state: Readiness { needs, proposed: None, workspace_id: None }.needs_state(),
         }
     }
@@ -126,7 +126,7 @@ impl Declarations {
 
 fn variables(
     (survey, reader): (&Survey<'_>, &Reader<'_, '_>),
-    CandidateDetail { candidate, .. }: &CandidateDetail,
+    candidate: &Candidate,
     stack: &Stack,
 ) -> Vec<DeclaredVariable> {
     let unit = survey.directories.units.all.get(key(&candidate.path));

@@ -15,9 +15,6 @@ mod upstreams;
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
 pub use self::declared::{Declarations, DeclaredVariable};
 use self::stacks::{Reader, Stack};
 use self::supplies::Supplied;
@@ -27,10 +24,12 @@ use super::listing::Known;
 use super::places::{GLOBAL, clouds_of};
 use super::rules::Survey;
 use super::tree::Tree;
-use super::{CandidateDetail, NeedInput, NeededAccount, NeededState, NeededVariable, Oddity};
+use super::{
+    Candidate, Need, NeedInput, NeededAccount, NeededState, NeededVariable, Oddity, ProposedSettings,
+    Readiness,
+};
 use crate::formats::actions::{Action, RemedyVariable, Subject};
 use crate::formats::configurations::Program;
-use crate::formats::ids::WorkspaceId;
 use crate::formats::programs;
 use crate::formats::states::locations::can_keep;
 use crate::formats::text::shell_word;
@@ -41,56 +40,6 @@ use crate::targets::workspaces::assignments::{self, PathAssignment};
 
 /// Variables, and programs, that are listed for one stack.
 const LISTED_MAX: usize = 20;
-
-/// What a stack still needs, and what its code proposes.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
-pub struct Readiness {
-    /// What the stack needs before it can run, and what discovery could not determine.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub needs: Vec<Need>,
-    /// Settings from the provider configuration that the workspace lacks. The import uses them only with `accept_proposed`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub proposed: Option<ProposedSettings>,
-    /// The existing Terraform workspace whose needs these are.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub workspace_id: Option<WorkspaceId>,
-}
-
-/// Something that a stack needs.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct Need {
-    /// `variable`, `account`, `program`, `build`, `state` or `dependency`. Later releases can add kinds.
-    pub kind: String,
-    /// What is needed, or what could not be determined.
-    pub summary: String,
-    /// The command that supplies it once the workspace exists. Words in capitals are placeholders.
-    pub command: Option<String>,
-    /// The same as data.
-    #[serde(default, deserialize_with = "Action::if_known", skip_serializing_if = "Option::is_none")]
-    pub action: Option<Action>,
-    /// Whether discovery could not determine if anything is needed.
-    pub is_undetermined: bool,
-    /// What to ask the user for. Absent if only the command supplies the need.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub input: Option<NeedInput>,
-}
-
-/// Settings from a stack's provider configuration.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ProposedSettings {
-    /// From `allowed_account_ids`, `assume_role`, or the registered account with the provider's `profile`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub aws_account_id: Option<String>,
-    /// From `region`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub region: Option<String>,
-    /// From the Google provider's `project`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub gcp_project_id: Option<String>,
-    /// From the Azure provider's `subscription_id`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub azure_subscription_id: Option<String>,
-}
 
 impl Readiness {
     /// Whether the code shows a state that Plumbline lacks.
@@ -131,8 +80,8 @@ pub(super) struct Choices {
 
 impl Choices {
     /// Reports the patterns that select no new workspace, since a typo would otherwise leave the defaults in place.
-    pub(super) fn unmatched(&self, candidates: &[CandidateDetail]) -> Vec<Oddity> {
-        let new = || candidates.iter().map(|one| &one.candidate).filter(|one| !one.already_imported);
+    pub(super) fn unmatched(&self, candidates: &[Candidate]) -> Vec<Oddity> {
+        let new = || candidates.iter().filter(|one| !one.already_imported);
         let unmatched =
             self.assignments.iter().filter(|it| !new().any(|one| it.selects(&one.path, &one.var_files)));
         let reason = "the assignment selects no new workspace; for imported ones, use plumb workspace assign";
@@ -145,12 +94,11 @@ pub(super) fn assess(
     (survey, tree): (&Survey<'_>, &Tree),
     (existing, supplies): (&[Known], &Supplies),
     choices: &Choices,
-    candidates: &mut [CandidateDetail],
+    candidates: &mut [Candidate],
 ) {
     let mut reader = Reader::new(survey, tree);
     let mut reads = Vec::new();
-    for (at, detail) in candidates.iter_mut().enumerate() {
-        let candidate = &detail.candidate;
+    for (at, candidate) in candidates.iter_mut().enumerate() {
         let is_same = |known: &&Known| {
             known.workspace.is_of_repository
                 && known.workspace.name == candidate.name
@@ -159,43 +107,42 @@ pub(super) fn assess(
         let known = candidate.already_imported.then(|| existing.iter().find(is_same)).flatten();
         let var_files = known.map_or(&candidate.var_files, |known| &known.workspace.var_files).clone();
         let mut variables = supplies.variables(known.map(|known| known.id));
-        detail.settings.values.variables.keys().for_each(|name| variables.add(name, false));
-        detail.settings.values.environment.keys().for_each(|name| variables.add(name, true));
+        candidate.settings.values.variables.keys().for_each(|name| variables.add(name, false));
+        candidate.settings.values.environment.keys().for_each(|name| variables.add(name, true));
         let stack = (candidate.kind == WorkspaceKind::Terraform)
-            .then(|| reader.stack(detail, &var_files, &variables));
+            .then(|| reader.stack(candidate, &var_files, &variables));
         let stored = known.and_then(|known| supplies.workspaces.get(&known.id));
         if stored.is_none() {
             let chosen = assignments::combined(&choices.assignments, &candidate.path, &var_files);
             if let Some(stack) = stack.as_ref().filter(|_| choices.accept_proposed) {
-                let proposed = accounts::propose(stack, &planned(detail), supplies);
-                apply(detail, proposed.into());
+                let proposed = accounts::propose(stack, &planned(candidate), supplies);
+                apply(candidate, proposed.into());
             }
-            apply(detail, chosen);
+            apply(candidate, chosen);
         }
         let Some(stack) = stack else { continue };
         if stored.is_none() {
             for known in pinnable(&stack) {
-                detail.settings.programs.entry(known.name.into()).or_insert_with(|| known.version.into());
+                candidate.settings.programs.entry(known.name.into()).or_insert_with(|| known.version.into());
             }
         }
-        let has = stored.cloned().unwrap_or_else(|| planned(detail));
-        let (name, proposed) =
-            (shell_word(&detail.candidate.name), accounts::propose(&stack, &has, supplies));
+        let has = stored.cloned().unwrap_or_else(|| planned(candidate));
+        let (name, proposed) = (shell_word(&candidate.name), accounts::propose(&stack, &has, supplies));
         let mut needs = variable_needs(&stack, &name);
         needs.extend(accounts::needs(&stack, (&has, &variables), supplies, &name));
         needs.extend(program_needs(&stack, &has, &name));
         needs.extend(build_need(&stack, &has, &name));
-        needs.extend(state_need(detail, &stack, &has, &name).map(|need| {
+        needs.extend(state_need(candidate, &stack, &has, &name).map(|need| {
             if need.is_undetermined || has.keeps_backend {
                 return need;
             }
             let accounts = accounts::with_kept_backend(&stack, (&has, &variables), supplies);
-            need.with_input(state_input((survey, tree), detail, &var_files, accounts))
+            need.with_input(state_input((survey, tree), candidate, &var_files, accounts))
         }));
         needs.extend(stack.gaps);
         reads.extend((!stack.upstreams.is_empty()).then_some((at, stack.upstreams)));
         let proposed = Some(proposed).filter(|proposed| *proposed != ProposedSettings::default());
-        detail.readiness = Readiness { needs, proposed, workspace_id: known.map(|known| known.id) };
+        candidate.readiness = Readiness { needs, proposed, workspace_id: known.map(|known| known.id) };
     }
     upstreams::add_needs((survey, tree), (existing, supplies), &reads, candidates);
 }
@@ -207,7 +154,7 @@ impl From<ProposedSettings> for PathAssignment {
     }
 }
 
-fn apply(CandidateDetail { candidate, settings, .. }: &mut CandidateDetail, chosen: PathAssignment) {
+fn apply(candidate: &mut Candidate, chosen: PathAssignment) {
     candidate.environment_guessed &= chosen.environment.is_none();
     for (field, value) in [
         (&mut candidate.environment, chosen.environment),
@@ -216,25 +163,27 @@ fn apply(CandidateDetail { candidate, settings, .. }: &mut CandidateDetail, chos
     ] {
         value.into_iter().for_each(|value| *field = value);
     }
-    settings.gcp_project_id = chosen.gcp_project_id.or(settings.gcp_project_id.take());
-    settings.azure_subscription_id = chosen.azure_subscription_id.or(settings.azure_subscription_id.take());
+    candidate.settings.gcp_project_id = chosen.gcp_project_id.or(candidate.settings.gcp_project_id.take());
+    candidate.settings.azure_subscription_id =
+        chosen.azure_subscription_id.or(candidate.settings.azure_subscription_id.take());
 }
 
 /// What the import would give a new workspace.
-fn planned(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> Supplied {
+fn planned(candidate: &Candidate) -> Supplied {
     let (subscription, project) = clouds_of(&candidate.path);
     let set = |text: &String| Some(text.clone()).filter(|text| text != GLOBAL);
     Supplied {
         aws_account_id: set(&candidate.aws_account_id),
         region: set(&candidate.region),
-        gcp_project_id: settings.gcp_project_id.clone().or(project),
-        azure_subscription_id: settings
+        gcp_project_id: candidate.settings.gcp_project_id.clone().or(project),
+        azure_subscription_id: candidate
+            .settings
             .azure_subscription_id
             .clone()
             .or(subscription)
             .map(|id| id.to_lowercase()),
-        keeps_backend: settings.state_mode == Some(StateMode::External),
-        programs: settings.programs.clone(),
+        keeps_backend: candidate.settings.state_mode == Some(StateMode::External),
+        programs: candidate.settings.programs.clone(),
         ..Supplied::default()
     }
 }
@@ -336,8 +285,8 @@ fn build_need(stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {
         .then(|| Need::new("build", format!("a build step, probably: {reasons}"), action, name))
 }
 
-fn state_need(detail: &CandidateDetail, stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {
-    let backend = detail.candidate.backend.as_ref();
+fn state_need(candidate: &Candidate, stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {
+    let backend = candidate.backend.as_ref();
     let is_keepable = stack.is_unit || backend.is_some_and(|it| can_keep(&it.kind));
     if has.has_state
         || (has.keeps_backend && is_keepable)
@@ -365,17 +314,18 @@ fn state_need(detail: &CandidateDetail, stack: &Stack, has: &Supplied, name: &st
 
 fn state_input(
     (survey, tree): (&Survey<'_>, &Tree),
-    CandidateDetail { candidate, settings, .. }: &CandidateDetail,
+    candidate: &Candidate,
     var_files: &[String],
     accounts: Vec<NeededAccount>,
 ) -> NeedInput {
     let (path, workspace) = (&candidate.path, candidate.terraform_workspace.as_deref());
     // With a partial configuration, `terraform init` would fail.
-    let is_complete = upstreams::state(survey, tree, path, var_files, workspace, &settings.variant).is_some();
+    let is_complete =
+        upstreams::state(survey, tree, path, var_files, workspace, &candidate.settings.variant).is_some();
     let (profiles, accounts) = accounts.into_iter().partition(|account| account.profile.is_some());
     NeedInput::State(NeededState {
         can_keep: is_complete && candidate.backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
-        backend_file: survey.backend_file(path, var_files, &settings.variant),
+        backend_file: survey.backend_file(path, var_files, &candidate.settings.variant),
         accounts,
         profiles,
     })

@@ -11,7 +11,7 @@ use crate::formats::configurations::{
 };
 use crate::formats::terragrunt::{PathPattern, Unit};
 use crate::formats::yaml::{self, Dialect};
-use crate::targets::discovery::CandidateDetail;
+use crate::targets::discovery::Candidate;
 use crate::targets::discovery::releases::SETTINGS_FILES;
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::tree::{Tree, split};
@@ -69,15 +69,10 @@ impl<'a, 't> Reader<'a, 't> {
         Self { survey, tree, modules: BTreeMap::new() }
     }
 
-    pub(super) fn stack(
-        &mut self,
-        detail: &CandidateDetail,
-        var_files: &[String],
-        stored: &Variables,
-    ) -> Stack {
-        let (directory, is_tofu) = (key(&detail.candidate.path), detail.candidate.tool == Tool::Tofu);
+    pub(super) fn stack(&mut self, candidate: &Candidate, var_files: &[String], stored: &Variables) -> Stack {
+        let (directory, is_tofu) = (key(&candidate.path), candidate.tool == Tool::Tofu);
         let survey = self.survey;
-        let unit = survey.directories.units.find(directory, &detail.settings.variant);
+        let unit = survey.directories.units.find(directory, &candidate.settings.variant);
         let mut stack = Stack { is_unit: unit.is_some(), ..Stack::default() };
         // Terragrunt copies the unit's files over those of its source.
         let sources = unit.map(|unit| units::modules(self.tree, unit, survey.repository)).unwrap_or_default();
@@ -118,15 +113,15 @@ impl<'a, 't> Reader<'a, 't> {
         stack.upstreams = root.upstreams(Some(&assigned), directory);
         stack.backend_profile = match unit.filter(|unit| unit.has_remote_state) {
             Some(unit) => unit.provisions.backend_profile.clone(),
-            None => {
-                self.configured_profile(detail, var_files).unwrap_or_else(|| root.backend_profile(&assigned))
-            }
+            None => self
+                .configured_profile(candidate, var_files)
+                .unwrap_or_else(|| root.backend_profile(&assigned)),
         };
         stack.reader_profiles = root.reader_profiles(Some(&assigned));
         stack.builds.extend(builds::reasons(self.tree, &roots, &root.packaged_paths(Some(&assigned))));
         stack.clouds = root.clouds;
         stack.has_state_file = self.tree.paths.contains(&join(directory, "terraform.tfstate"));
-        add_backend_cloud(unit, detail, &mut stack);
+        add_backend_cloud(unit, candidate, &mut stack);
         if let Some(unit) = unit {
             add_unit(unit, source.is_some(), stored, &mut stack);
         }
@@ -138,11 +133,11 @@ impl<'a, 't> Reader<'a, 't> {
     }
 
     /// The profile in the `-backend-config` file, which overrides that of the block.
-    fn configured_profile(&self, detail: &CandidateDetail, var_files: &[String]) -> Option<Argument> {
-        let path = &detail.candidate.path;
+    fn configured_profile(&self, candidate: &Candidate, var_files: &[String]) -> Option<Argument> {
+        let path = &candidate.path;
         let file = self.tree.resolve(&join(
             key(path),
-            &self.survey.backend_file(path, var_files, &detail.settings.variant)?,
+            &self.survey.backend_file(path, var_files, &candidate.settings.variant)?,
         ))?;
         let settings = parse_templates(&file, self.tree.contents.get(&file)?.as_ref().ok()?).ok()?;
         let profile = settings["profile"].as_str()?;
@@ -232,9 +227,9 @@ impl<'a, 't> Reader<'a, 't> {
     }
 }
 
-fn add_backend_cloud(unit: Option<&Unit>, detail: &CandidateDetail, stack: &mut Stack) {
+fn add_backend_cloud(unit: Option<&Unit>, candidate: &Candidate, stack: &mut Stack) {
     let backend = unit.and_then(|unit| unit.provisions.backend.as_deref());
-    let backend = backend.or(detail.candidate.backend.as_ref().map(|it| it.kind.as_str()));
+    let backend = backend.or(candidate.backend.as_ref().map(|it| it.kind.as_str()));
     if backend.is_some_and(|kind| kind != "s3") {
         stack.backend_profile = Argument::Absent;
     }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{Choices, Supplies, assess};
 use crate::targets::discovery::rules::Survey;
 use crate::targets::discovery::tree::Tree;
-use crate::targets::discovery::{CandidateDetail, contradicts, listing};
+use crate::targets::discovery::{Candidate, contradicts, listing};
 
 const ACCOUNT: &str = "111111111111";
 const PROVIDER: &str = r#"
@@ -18,7 +18,7 @@ provider "aws" {
 }
 "#;
 
-fn assessed(files: &[(&str, &str)], supplies: &Supplies, choices: &Choices) -> Vec<CandidateDetail> {
+fn assessed(files: &[(&str, &str)], supplies: &Supplies, choices: &Choices) -> Vec<Candidate> {
     let mut tree = Tree::default();
     for (path, text) in files {
         tree.paths.insert((*path).to_owned());

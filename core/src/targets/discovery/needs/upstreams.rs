@@ -11,7 +11,7 @@ use crate::formats::text::shell_word;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::tree::Tree;
-use crate::targets::discovery::{CandidateDetail, NeedInput};
+use crate::targets::discovery::{Candidate, NeedInput};
 use crate::targets::workspaces::variants::Variant;
 
 const KIND: &str = "dependency";
@@ -33,7 +33,7 @@ pub(super) fn add_needs(
     (survey, tree): (&Survey<'_>, &Tree),
     (existing, supplies): (&[Known], &Supplies),
     reads: &[(usize, Reads)],
-    candidates: &mut [CandidateDetail],
+    candidates: &mut [Candidate],
 ) {
     let (owners, current) = owners((survey, tree), (existing, supplies), candidates);
     let owner = |state: Option<&StateIdentity>| {
@@ -44,10 +44,10 @@ pub(super) fn add_needs(
     let mut wanted = current.clone();
     for (at, reads) in reads {
         let upstream = reads.iter().filter_map(|(_, state)| Some(owner(state.as_ref())?.name.clone()));
-        wanted.entry(candidates[*at].candidate.name.clone()).or_default().extend(upstream);
+        wanted.entry(candidates[*at].name.clone()).or_default().extend(upstream);
     }
     for (at, reads) in reads {
-        let CandidateDetail { candidate, settings, readiness, .. } = &mut candidates[*at];
+        let candidate = &mut candidates[*at];
         let has = current.get(&candidate.name).cloned().unwrap_or_default();
         let (mut missing, mut in_code, mut open) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for (address, state) in reads {
@@ -58,7 +58,7 @@ pub(super) fn add_needs(
                     open.insert(format!("whether it runs after {name}, since each needs the other"))
                 }
                 // The next import would remove any other dependency between two units.
-                Some(Owner { name, is_unit: true, .. }) if settings.wrapper.is_some() => {
+                Some(Owner { name, is_unit: true, .. }) if candidate.settings.wrapper.is_some() => {
                     in_code.insert(name.as_str())
                 }
                 Some(Owner { name, .. }) => missing.insert(name.as_str()),
@@ -71,16 +71,17 @@ pub(super) fn add_needs(
             let names = Vec::from_iter(missing.into_iter().map(str::to_owned));
             let summary = format!("a dependency on {}, whose state it reads", names.join(", "));
             let need = Need::new(KIND, summary, action, &shell_word(&candidate.name));
-            readiness.needs.push(need.with_input(NeedInput::Upstreams { names }));
+            candidate.readiness.needs.push(need.with_input(NeedInput::Upstreams { names }));
         }
-        readiness.needs.extend(in_code.into_iter().map(|name| Need {
+        candidate.readiness.needs.extend(in_code.into_iter().map(|name| Need {
             is_undetermined: false,
             ..Need::undetermined(
                 KIND,
                 format!("a Terragrunt `dependencies` entry for {name}, whose state it reads"),
             )
         }));
-        readiness
+        candidate
+            .readiness
             .needs
             .extend(open.into_iter().take(LISTED_MAX).map(|summary| Need::undetermined(KIND, summary)));
     }
@@ -90,7 +91,7 @@ pub(super) fn add_needs(
 fn owners(
     (survey, tree): (&Survey<'_>, &Tree),
     (existing, supplies): (&[Known], &Supplies),
-    candidates: &[CandidateDetail],
+    candidates: &[Candidate],
 ) -> (Vec<Owner>, Graph) {
     let (mut owners, mut graph) = (Vec::new(), Graph::new());
     let mut add =
@@ -113,11 +114,18 @@ fn owners(
             graph.insert(one.name.clone(), has.depends_on.iter().cloned().collect());
         }
     }
-    let renamed = BTreeMap::from_iter(candidates.iter().map(|one| (&one.listed_name, &one.candidate.name)));
-    for CandidateDetail { candidate: one, settings, .. } in candidates {
+    let renamed = BTreeMap::from_iter(candidates.iter().map(|one| (&one.listed_name, &one.name)));
+    for one in candidates {
         if !one.already_imported {
-            add(&one.name, &one.path, &one.var_files, one.terraform_workspace.as_deref(), &settings.variant);
-            let upstream = settings.depends_on.iter().map(|name| renamed.get(name).copied().unwrap_or(name));
+            add(
+                &one.name,
+                &one.path,
+                &one.var_files,
+                one.terraform_workspace.as_deref(),
+                &one.settings.variant,
+            );
+            let upstream =
+                one.settings.depends_on.iter().map(|name| renamed.get(name).copied().unwrap_or(name));
             graph.insert(one.name.clone(), upstream.cloned().collect());
         }
     }

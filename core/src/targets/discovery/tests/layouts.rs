@@ -299,6 +299,6 @@ fn a_directory_whose_files_have_only_comments_is_skipped() {
     let tree = tree(&files);
     let survey = crate::targets::discovery::rules::Survey::new(&tree, "infra");
     let found = crate::targets::discovery::listing::list(&survey, &tree, None, "main", &[]);
-    assert_eq!(Vec::from_iter(found.candidates.iter().map(|one| one.candidate.path.as_str())), ["b"]);
+    assert_eq!(Vec::from_iter(found.candidates.iter().map(|one| one.path.as_str())), ["b"]);
     assert_eq!(found.skipped[0].reason, "its configuration files are empty");
 }

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::layouts::tree;
 use crate::formats::ids::WorkspaceId;
 use crate::targets::discovery::listing::{Known, Listing, list, survey};
-use crate::targets::discovery::{CandidateDetail, EntryBody, atlantis, dependencies, entries};
+use crate::targets::discovery::{Candidate, ImportEntry, atlantis, dependencies, entries};
 use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::imports::Existing;
 
@@ -21,7 +21,7 @@ pub(super) fn listed(config: &str, files: &[&str], existing: &[Known], requested
     let tree = tree(&files);
     let survey = survey(&tree, "infra", &Default::default(), existing);
     let mut found = list(&survey, &tree, atlantis::read(&tree).unwrap().as_ref(), "main", existing);
-    if let Some(requested) = serde_json::from_value::<Option<Vec<EntryBody>>>(requested).unwrap() {
+    if let Some(requested) = serde_json::from_value::<Option<Vec<ImportEntry>>>(requested).unwrap() {
         found.candidates =
             entries::complete(&survey, &requested, &found.candidates, existing, &mut found.skipped);
     }
@@ -53,7 +53,7 @@ pub(super) fn known(name: &str, path: &str, terraform_workspace: Option<&str>) -
 
 /// Some fields of each candidate, as a client sees them.
 pub(super) fn fields(found: &Listing, names: &[&str]) -> Value {
-    let row = |one: &CandidateDetail| Value::from_iter(names.iter().map(|name| json!(one)[name].clone()));
+    let row = |one: &Candidate| Value::from_iter(names.iter().map(|name| json!(one)[name].clone()));
     found.candidates.iter().map(row).collect()
 }
 
@@ -125,8 +125,8 @@ fn a_group_depends_on_the_previous_one_within_the_limit_and_without_cycles() {
     let mut found = listed(config, &files, &[], Value::Null);
     found.candidates.truncate(3);
     assert_eq!(fields(&found, &["depends_on"]), json!([[null], [["b"]], [["c"]]]));
-    assert!(found.candidates[0].candidate.warnings[0].contains("the previous group has 51 projects"));
-    assert!(found.candidates[1].candidate.warnings[0].contains("cycle"));
+    assert!(found.candidates[0].warnings[0].contains("the previous group has 51 projects"));
+    assert!(found.candidates[1].warnings[0].contains("cycle"));
 }
 
 #[test]
@@ -154,8 +154,8 @@ fn entries_select_projects_and_dependencies_follow_a_rename() {
     let upstream = dependencies::resolve(&mut created, &[]);
 
     assert_eq!(upstream, [vec![created[2].0], vec![], vec![]]);
-    assert!(created[1].1.candidate.warnings[0].contains("nowhere is not stored"));
-    assert!(created[2].1.candidate.warnings[0].contains("cycle"));
+    assert!(created[1].1.warnings[0].contains("nowhere is not stored"));
+    assert!(created[2].1.warnings[0].contains("cycle"));
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn a_unit_moves_only_to_a_unit() {
     let existing = [Known { is_unit: true, ..known("cache", "prod/cache", None) }];
     let moves = |found: &Listing| {
         let moved = found.candidates.iter().filter(|one| one.moved_from.is_some());
-        Vec::from_iter(moved.map(|one| one.candidate.path.clone()))
+        Vec::from_iter(moved.map(|one| one.path.clone()))
     };
 
     let found = listed("", &["prod/queue/main.tf", "prod/redis/terragrunt.hcl"], &existing, Value::Null);

@@ -12,7 +12,7 @@ use crate::platform::access::Actor;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::needs::Supplies;
 use crate::targets::discovery::observations::Observed;
-use crate::targets::discovery::{CandidateDetail, analysis};
+use crate::targets::discovery::{Candidate, analysis};
 
 const WHOLE: &str = "bucket = \"b\"\nkey = \"app\"";
 
@@ -72,8 +72,8 @@ fn check_beside(
     let mut observed = Observed::default();
     observed.add(request, Ok(report));
     let found = discover(Some(&observed));
-    let line = |CandidateDetail { candidate, settings, .. }| {
-        let checked = settings.state_check.unwrap();
+    let line = |candidate: Candidate| {
+        let checked = candidate.settings.state_check.unwrap();
         format!("{} {:?} {}", candidate.name, checked.status, checked.location.unwrap_or_default())
     };
     let lines = found.candidates.into_iter().map(line).chain(found.other_states);

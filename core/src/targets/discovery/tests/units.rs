@@ -35,12 +35,9 @@ fn units_are_candidates_and_their_includes_and_modules_are_not() {
     ]);
     let found = list(&Survey::new(&tree, "infra"), &tree, None, "main", &[]);
 
-    assert_eq!(
-        Vec::from_iter(found.candidates.iter().map(|one| &one.candidate.name)),
-        ["app", "broken", "vpc"]
-    );
+    assert_eq!(Vec::from_iter(found.candidates.iter().map(|one| &one.name)), ["app", "broken", "vpc"]);
     assert_eq!(found.candidates[0].settings.depends_on, ["vpc"]);
-    let warnings = found.candidates.iter().flat_map(|one| &one.candidate.warnings);
+    let warnings = found.candidates.iter().flat_map(|one| &one.warnings);
     assert_eq!(
         Vec::from_iter(warnings.filter_map(|warning| warning.split(';').next())),
         [

@@ -8,7 +8,7 @@ import { Notice } from "@/components/Status";
 import { count } from "@/text/format";
 
 /** Offers runs from Git for the new workspaces of a connected repository. */
-export function OptIn({ created }: { created: Schema<"ImportedWorkspaceDetail">[] }): ReactNode {
+export function OptIn({ created }: { created: Schema<"ImportedWorkspace">[] }): ReactNode {
   const api = useApi();
   const wanted = created.filter(({ autoplan_disabled }) => !autoplan_disabled);
   const manual = created.length - wanted.length;

@@ -7,7 +7,7 @@ import { SetVariablesButton } from "@/features/variables/MissingVariables";
 import { SelectAccountButton } from "../MissingAccounts";
 import { mustAdopt } from "./parts";
 
-type Created = Schema<"ImportedWorkspaceDetail">;
+type Created = Schema<"ImportedWorkspace">;
 export type NeedKind = "state" | "variable" | "account";
 
 /** Kinds of need that a workspace's settings supply. */

@@ -3,7 +3,7 @@
 import { ApiError } from "@/api/errors";
 import type { Schema } from "@/api/types";
 
-type Candidate = Schema<"CandidateDetail">;
+type Candidate = Schema<"Candidate">;
 export type Row = Candidate & { key: string; sourceKey: string; isSelected: boolean };
 export type Change = (rows: Row[], changes: Partial<Row>) => void;
 
