@@ -3,6 +3,7 @@
 //! The tests read only the release's directory in `tests/fixtures`, whose README says how it was generated.
 
 mod api;
+mod backfills;
 mod cli;
 mod data;
 mod migrations;

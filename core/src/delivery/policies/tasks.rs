@@ -30,8 +30,6 @@ struct CheckPayload {
 pub struct TestPayload {
     /// The plan's key in the object store, if it is that of a run.
     pub plan_key: Option<String>,
-    /// A redacted plan, in tasks queued by release 0.1.0.
-    pub plan_json: Option<Value>,
     /// The submitted plan, encrypted. The queue deletes this field when the task ends, whatever its outcome.
     pub(super) plan_sealed: Option<String>,
     /// Saved policies; absent: those that runs evaluate, unless there is a candidate.
@@ -134,8 +132,6 @@ pub async fn load_input(
         let plan = crate::delivery::runs::compression::read(deps, key, None).await;
         let plan = plan.map_err(|error| FailedAttempt::Retry(unreadable(error.to_string())))?;
         Ok(TestInput::redacted(plan.into()))
-    } else if let Some(plan) = &asked.plan_json {
-        Ok(TestInput::redacted(plan.to_string().into_bytes()))
     } else {
         Err(FailedAttempt::Permanent(
             "the submitted plan was deleted when the original task ended; run the policy test again".into(),

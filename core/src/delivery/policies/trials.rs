@@ -72,7 +72,6 @@ pub async fn request_test(
     let task = new_task(deps, unit, TaskKind::PolicyTest);
     let payload = TestPayload {
         plan_key,
-        plan_json: None,
         plan_sealed: request.plan_json.map(|plan| seal_plan(deps, task.subject_id, &plan)).transpose()?,
         policy_ids: request.policy_ids,
         candidate: request.rego.map(|rego| Candidate {

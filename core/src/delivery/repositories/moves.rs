@@ -22,10 +22,6 @@ use crate::targets::forges::Identity;
 use crate::targets::git_credentials::{GitCredentialError, forge_apis, uses};
 use crate::targets::workspaces::lookups;
 
-/// The start of the error of a move that was not followed.
-const MOVED: &str = "the repository has moved to";
-/// The start of the error of a repository whose path leads to another forge ID.
-const REPLACED: &str = "another repository has taken the path";
 /// Workspaces for which the error of a move has a command.
 const COMMANDS_MAX: usize = 5;
 
@@ -36,17 +32,6 @@ words! {
         Moved => "moved",
         /// Another repository has taken the path.
         Replaced => "replaced",
-    }
-}
-
-impl Displacement {
-    /// The displacement that a stored error reports. Releases up to 0.3.0 store no code.
-    pub(super) fn of(error: &str, code: Option<&str>) -> Option<Self> {
-        match code {
-            Some(code) => Self::parse(code),
-            None if error.starts_with(REPLACED) => Some(Self::Replaced),
-            None => error.starts_with(MOVED).then_some(Self::Moved),
-        }
     }
 }
 
@@ -68,9 +53,9 @@ pub(crate) async fn identify(access: Access<'_>, client: &Client) -> Option<Iden
 pub(crate) fn replaced_error(repository: &Repository) -> String {
     let Repository { key, url, .. } = repository;
     format!(
-        "{REPLACED} {key}, so its pushes and pull requests are ignored; if the original was renamed, run \
-         `plumb workspace update WORKSPACE --repo-url NEW_URL` for each workspace and `plumb repo connect NEW_URL`; to use \
-         the new repository, run `plumb repo connect {url}`"
+        "another repository has taken the path {key}, so its pushes and pull requests are ignored; if the original was \
+         renamed, run `plumb workspace update WORKSPACE --repo-url NEW_URL` for each workspace and `plumb repo connect NEW_URL`; \
+         to use the new repository, run `plumb repo connect {url}`"
     )
 }
 
@@ -172,7 +157,7 @@ async fn refusal(
         count => format!(" and the same for {count} more"),
     };
     Ok(format!(
-        "{MOVED} {}, and was not followed because {why}; to follow it, run {updates}{more}, then \
+        "the repository has moved to {}, and was not followed because {why}; to follow it, run {updates}{more}, then \
          `plumb repo connect {} --git-host {}`",
         moved.key,
         moved.url_for(&repository.url),
@@ -202,18 +187,6 @@ mod tests {
             (ForgeKind::Forgejo, "https://git.example/gitea/a/b.git", "https://git.example/gitea/c/d.git"),
         ] {
             assert_eq!(moved(old, forge, "c/d").as_deref(), Some(new));
-        }
-    }
-
-    #[test]
-    fn a_displacement_is_read_from_its_code_or_else_from_the_error_of_an_older_release() {
-        for (error, code, expected) in [
-            ("any wording", Some("replaced"), Some(Displacement::Replaced)),
-            ("another repository has taken the path a/b", None, Some(Displacement::Replaced)),
-            ("the repository has moved to a/c", None, Some(Displacement::Moved)),
-            ("the forge is unavailable", None, None),
-        ] {
-            assert_eq!(Displacement::of(error, code), expected, "{error}");
         }
     }
 

@@ -207,6 +207,13 @@ migrations! {
     1242 "use_case_triggers";
     1243 "rule_max_changes";
     1244 "schedule_auto_approve";
+    1245 "step_notices";
+    1246 "displaced_repositories";
+    1247 "lost_applies";
+    1248 "approving_rule_ids";
+    1249 "outdated_replies";
+    1250 "outdated_base_notices";
+    1251 "hours_without_window";
 }
 
 const CREATE_TABLE: &str = "

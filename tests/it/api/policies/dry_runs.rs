@@ -161,17 +161,3 @@ async fn a_submitted_plan_is_encrypted_until_its_task_ends_and_masked_in_the_res
     let failure = world.plane.do_short_and_settle().await.unwrap_err();
     assert!(failure.why().contains("run the policy test again"), "{failure:?}");
 }
-
-#[tokio::test]
-async fn a_test_queued_by_the_previous_release_still_runs() {
-    let world = WorkspaceFixture::new().await;
-    let plan = plan_case("policies/plan.json");
-    submit(&world, json!({ "plan_json": plan, "rego": DENIES })).await;
-    let downgrade = "UPDATE tasks SET payload = jsonb_set(payload - 'plan_sealed', '{plan_json}', $1)";
-    world.plane.db().conn().await.unwrap().execute(downgrade, &[&plan]).await.unwrap();
-
-    let found = world.plane.do_short_and_settle().await.unwrap();
-
-    assert_eq!(found["findings"][0]["message"], "aws_sqs_queue.jobs", "{found}");
-    assert_eq!(found["plan_redacted"], true);
-}

@@ -82,22 +82,6 @@ async fn the_server_caps_a_flood_and_a_retry_replaces_it() {
 }
 
 #[tokio::test]
-async fn the_warnings_of_an_earlier_executor_are_notices() {
-    let world = WorkspaceFixture::new().await;
-    let id = world.trigger("plan").await;
-    let warnings = [
-        "the variable typo has no effect",
-        "the repository contains terraform.tfstate, and Plumbline has no state for this workspace",
-    ];
-    let report = json!({ "status": "succeeded", "summary": { "warnings": warnings } });
-    FakeExecutor::start(&world.plane).await.step(2, report).await;
-
-    let run = world.run(&id).await;
-    assert_eq!(codes(&run), ["unadopted_state", "step_warning"]);
-    assert_eq!(run["notices"][1]["summary"], warnings[0]);
-}
-
-#[tokio::test]
 async fn only_a_doubt_stops_automatic_approval_also_after_an_unlock() {
     let world = WorkspaceFixture::new().await;
     let workspace = format!("workspaces/{}", world.workspace);

@@ -280,10 +280,8 @@ fn window(row: &Row) -> Option<Window> {
     })
 }
 
-/// A release up to 0.5.0 leaves them behind when it removes the window.
 fn other_hours(row: &Row) -> Result<Vec<OtherHours>, DbError> {
-    let Json(hours) = row.try_get::<_, Json<Vec<OtherHours>>>("other_hours")?;
-    Ok(window(row).map(|_| hours).unwrap_or_default())
+    Ok(row.try_get::<_, Json<Vec<OtherHours>>>("other_hours")?.0)
 }
 
 fn view(row: &Row) -> Result<ApprovalRuleView, DbError> {

@@ -19,7 +19,7 @@ SELECT w.id, inputs.upstreams, failed.id AS failed_apply_id, failed.error AS fai
        nullif(w.declares_state AND w.state_mode = 'managed' AND result.has_failed IS NOT FALSE AND head.id IS NULL, false)
            AS lacks_declared_state,
        nullif(w.kind <> 'helm' AND w.state_mode <> 'external' AND head.id IS NULL
-              AND (steps.codes ? 'unadopted_state' OR steps.has_released_warning), false) AS is_unadopted,
+              AND steps.codes ? 'unadopted_state', false) AS is_unadopted,
        (SELECT true FROM quarantined_states q WHERE q.workspace_id = w.id AND q.resolved_at IS NULL LIMIT 1) AS has_quarantine,
        nullif(applied.id IS NOT NULL, false) AS has_applied,
        -- Since the last apply, and since the last run of the branch that compared the state with the code.
@@ -76,9 +76,7 @@ LEFT JOIN LATERAL (
 LEFT JOIN LATERAL (SELECT id, command, error, commit_sha, outside_change, started_at, apply_begun_at FROM runs
                    WHERE id = result.id OFFSET 0) latest ON true
 LEFT JOIN LATERAL (
-    SELECT jsonb_path_query_array(jsonb_agg(s.notices), '$[*].notices[*].code') AS codes,
-           -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
-           bool_or(s.summary ->> 'warnings' LIKE '%Plumbline has no state for this workspace%') AS has_released_warning
+    SELECT jsonb_path_query_array(jsonb_agg(s.notices), '$[*].notices[*].code') AS codes
     FROM run_steps s WHERE s.run_id = latest.id) steps ON true
 -- That run, unless it has failed. An earlier run of the same commit knows more if it was applied later.
 LEFT JOIN LATERAL (

@@ -8,7 +8,6 @@ use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::runs::{CarryOver, EndReason, Run};
 use crate::formats::links;
 use crate::formats::notices::{MERGE_CONFLICT, Notice};
-use crate::formats::protocol::OUTDATED_BASE;
 use crate::formats::text::short_id;
 
 const REASON_CHARS_MAX: usize = 300;
@@ -151,9 +150,7 @@ fn of_run(report: &Report, entry: &Entry<'_>, run: &Run) -> Vec<String> {
             report.reference(number)
         ));
     }
-    // Releases up to 0.5.0 stored only the error of a run that the server superseded.
-    let has_outdated_base = entry.row.has_outdated_base || run.error.as_deref() == Some(OUTDATED_BASE);
-    if entry.stage == Stage::Superseded && has_outdated_base {
+    if entry.stage == Stage::Superseded && entry.row.has_outdated_base {
         notes.push(
             "was not applied: its inputs have changed on the target branch, and the apply would undo that"
                 .into(),
@@ -218,7 +215,7 @@ fn failure(detail: Detail, run: &Run) -> Option<String> {
     // Other errors may quote logs or values, which readers of the pull request may not be allowed to see.
     let error = run.error.as_deref().filter(|error| match detail {
         Detail::Counts => false,
-        // Executors up to 0.3.0 report a conflict without a notice.
+        // A stored run may have the error of a conflict without its notice.
         Detail::Addresses => {
             run.status_reason == Some(EndReason::GateClosed)
                 || error.contains("the pull request conflicts with")

@@ -44,12 +44,8 @@ pub(crate) async fn retire(tx: &Tx<'_>, id: PullRequestId, login: Option<&str>) 
     tx.execute(RETIRE, &[&id, &login]).await.map(drop)
 }
 
-// Versions up to 0.2.0 kept every reply, and showed only the one to each user's last command.
 const CURRENT: &str = "
-    SELECT login, reply FROM pull_request_commands c
-    WHERE pull_request_id = $1 AND reply IS NOT NULL AND NOT (sync_version = 0 AND EXISTS (
-        SELECT 1 FROM pull_request_commands later
-        WHERE later.pull_request_id = $1 AND later.login = c.login AND later.comment_id > c.comment_id))
+    SELECT login, reply FROM pull_request_commands WHERE pull_request_id = $1 AND reply IS NOT NULL
     GROUP BY login, reply ORDER BY max(sync_version), max(comment_id)";
 
 /// Logins and replies, oldest first and without repeats.

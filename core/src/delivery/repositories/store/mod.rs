@@ -87,8 +87,9 @@ fn stored(row: &Row) -> Result<Stored, DbError> {
     Ok(from_row!(Stored {
         displacement: shown
             .last_error
-            .as_deref()
-            .and_then(|error| Displacement::of(error, row.get("last_error_code"))),
+            .as_ref()
+            .and(row.get::<_, Option<&str>>("last_error_code"))
+            .and_then(Displacement::parse),
         shown: shown,
         branches: serde_json::from_value(row.get("branches")).map_err(|_| invalid("branches"))?,
         pull_requests_since,

@@ -5,7 +5,7 @@ expired AS (
 ), steps AS (
     -- Verdicts and apply decisions read these steps, also of old runs.
     SELECT s.run_id, s.position,
-        (s.status = 'failed' OR s.notices -> 'notices' <> '[]' OR s.summary -> 'warnings' <> '[]' OR s.summary ? 'chart_directory'
+        (s.status = 'failed' OR s.notices -> 'notices' <> '[]' OR s.summary ? 'chart_directory'
          OR r.command <> 'drift' AND s.name = ANY ($2) AND (s.started_at IS NOT NULL OR s.summary IS NOT NULL)
          OR r.status <> 'applied' AND s.phase = 'apply' AND s.started_at IS NOT NULL) IS TRUE AS is_kept
     FROM expired r JOIN run_steps s ON s.run_id = r.id

@@ -7,8 +7,8 @@ SELECT r.is_commit_pinned, r.was_released, r.effects, r.pinned_variables, r.pinn
     (SELECT summary FROM run_steps WHERE run_id = r.id AND name = $2) AS costs,
     (SELECT summary FROM run_steps WHERE run_id = r.id AND name = $3) AS helm,
     -- The lists are not merged, which could omit notices.
-    (SELECT coalesce(jsonb_agg(jsonb_build_array(notices, summary -> 'warnings')), '[]')
-     FROM run_steps WHERE run_id = r.id AND phase = 'plan') AS step_notices,
+    (SELECT coalesce(jsonb_agg(notices), '[]')
+     FROM run_steps WHERE run_id = r.id AND phase = 'plan' AND notices IS NOT NULL) AS step_notices,
     r.notices AS added_notices,
     (SELECT coalesce(jsonb_agg(jsonb_build_array(a.code, a.summary)), '[]')
      FROM accepted_notices a WHERE a.workspace_id = w.id) AS accepted_notices,

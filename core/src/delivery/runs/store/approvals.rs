@@ -56,10 +56,10 @@ macro_rules! schedule_approves {
 
 /// A run's approval, and what has become of its approver.
 pub(crate) struct StoredApproval {
-    /// `None` if a release up to 0.5.0 approved the run.
+    /// `None` if they were not recorded.
     pub(crate) grounds: Option<Grounds>,
     pub(crate) automatic: Option<AutomaticApproval>,
-    /// `None` unless an auto-apply rule approved the run after 0.5.0.
+    /// `None` unless an auto-apply rule approved the run.
     pub(crate) rule_id: Option<Uuid>,
     pub(crate) was_held: bool,
     pub(crate) is_key_revoked: bool,
@@ -92,7 +92,7 @@ pub(crate) async fn find(query: &impl Query, id: RunId) -> Result<StoredApproval
 
 const RULES: &str = "SELECT rules_at_approval FROM runs WHERE id = $1";
 
-/// `None` if the run was not approved, or by a release up to 0.4.0.
+/// `None` if the run was not approved, or its rules were not recorded.
 pub(crate) async fn find_rules(query: &impl Query, id: RunId) -> Result<Option<Vec<RuleStanding>>, DbError> {
     super::facts::required(&query.query_one(RULES, &[&id]).await?, "rules_at_approval")
 }

@@ -48,7 +48,7 @@ pub(crate) struct StoredFacts {
 
 /// What a plan's readiness depends on.
 pub(crate) struct Circumstances {
-    /// Digests of the blocking policies that the plan was checked against. Releases up to 0.2.0 did not record them.
+    /// Digests of the blocking policies that the plan was checked against. `None` if they were not recorded.
     pub(crate) blocking_policies: Option<Vec<Value>>,
     /// ID, lineage and serial of the current state.
     pub(crate) state: Option<(StateVersionId, String, i64)>,
@@ -77,9 +77,7 @@ pub(crate) struct Branch {
 
 pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Result<StoredFacts, DbError> {
     let row = query.query_one(LOAD, &[&id, &names::COST, &names::HELM_DIFF, &is_pending]).await?;
-    let steps: Vec<(Option<Value>, Option<Value>)> = required(&row, "step_notices")?;
-    let steps = steps.into_iter().map(|(list, warnings)| super::notices::parse(list, warnings));
-    let mut notices: Vec<Notices> = steps.collect::<Result<_, _>>()?;
+    let mut notices: Vec<Notices> = required(&row, "step_notices")?;
     notices.extend(required::<Vec<Notices>>(&row, "added_notices")?);
     Ok(from_row!(StoredFacts {
         effects: super::optional(&row, "effects"),

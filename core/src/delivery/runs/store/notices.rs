@@ -1,25 +1,13 @@
 //! SQL of a run's notices.
 
-use serde_json::{Value, json};
+use serde_json::json;
+use tokio_postgres::types::Json;
 
 use crate::delivery::runs::StepPhase;
 use crate::formats::ids::{RunId, WorkspaceId};
-use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE};
+use crate::formats::notices::{Notice, Notices};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Param, Query, Row};
-
-/// How executors up to 0.2.0 word their warning about unadopted state.
-const UNADOPTED_WORDS: &str = "Plumbline has no state for this workspace";
-
-/// The notices of a step. Executors up to 0.2.0 report only the `warnings` in its summary.
-pub(super) fn parse(list: Option<Value>, warnings: Option<Value>) -> Result<Notices, DbError> {
-    if let Some(list) = list {
-        return serde_json::from_value(list).map_err(|error| DbError::Row(format!("notices: {error}")));
-    }
-    let texts = warnings.iter().filter_map(Value::as_array).flatten().filter_map(Value::as_str);
-    let code = |text: &str| if text.contains(UNADOPTED_WORDS) { UNADOPTED_STATE } else { STEP_WARNING };
-    Ok(texts.map(|text| Notice::warning(code(text), text)).collect())
-}
 
 const REPLACE: &str = "
     UPDATE runs SET notices = $3::jsonb || (
@@ -77,10 +65,9 @@ pub(crate) struct StoredList {
 }
 
 const STORED: &str = "
-    SELECT run_id, position, 0 AS number, notices, summary -> 'warnings' AS warnings
-    FROM run_steps WHERE run_id = ANY ($1) AND (notices IS NOT NULL OR summary -> 'warnings' IS NOT NULL)
+    SELECT run_id, position, 0 AS number, notices FROM run_steps WHERE run_id = ANY ($1) AND notices IS NOT NULL
     UNION ALL
-    SELECT id, NULL, added.number, added.list, NULL
+    SELECT id, NULL, added.number, added.list
     FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = ANY ($1)
     ORDER BY number, position";
 
@@ -98,10 +85,9 @@ pub(crate) async fn of_runs(
 }
 
 const OF_PHASE: &str = "
-    SELECT position, 0 AS number, notices, summary -> 'warnings' AS warnings
-    FROM run_steps WHERE run_id = $1 AND phase = $2
+    SELECT position, 0 AS number, notices FROM run_steps WHERE run_id = $1 AND phase = $2 AND notices IS NOT NULL
     UNION ALL
-    SELECT NULL, added.number, added.list, NULL
+    SELECT NULL, added.number, added.list
     FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = $1
     ORDER BY number, position";
 
@@ -123,5 +109,5 @@ pub(crate) async fn find_origin(query: &impl Query, run: RunId) -> Result<(Works
 }
 
 fn stored_list(row: &Row) -> Result<StoredList, DbError> {
-    Ok(StoredList { position: row.get("position"), list: parse(row.get("notices"), row.get("warnings"))? })
+    Ok(StoredList { position: row.get("position"), list: row.try_get::<_, Json<Notices>>("notices")?.0 })
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::Deps;
 use crate::delivery::runs::progress::PlannedChange;
 use crate::delivery::runs::service::records::{access, plan_views, reading};
-use crate::delivery::runs::{EndReason, RunError, store};
+use crate::delivery::runs::{RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, RunPhase, TouchedReport, TouchedResource};
 use crate::platform::access::Ctx;
@@ -88,9 +88,7 @@ pub async fn unrecorded(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<UnrecordedR
     let run = access::get(&conn, ctx, id, Operation::ReadState).await?;
     reading::record(&conn, &run.run, ctx, json!({ "unrecorded_resources": true })).await?;
     let mut created = BTreeMap::from_iter(store::touched::created(&conn, id).await?);
-    // Earlier releases recorded only the reason.
-    let is_lost = (run.apply_begun_at.is_some() && run.run.status_reason == Some(EndReason::Lost))
-        || store::touched::is_unknown(&conn, id).await?;
+    let is_lost = store::touched::is_unknown(&conn, id).await?;
     let views =
         if is_lost { store::artifacts::find(&conn, id, ArtifactKind::PlanViews).await? } else { None };
     let head = tfstates::service::find_head(&conn, run.run.workspace_id).await?;

@@ -50,10 +50,8 @@ pub(super) async fn decide(
             AutomaticKind::AutoApply => {
                 let rules = automatic::rules_of(tx, workspace).await?;
                 let gone = format!("{automatic} was deleted, or no longer covers the workspace");
-                // Releases up to 0.5.0 recorded only the name.
-                let rule = rules.iter().find_map(|(id, rule)| {
-                    approval.rule_id.map_or(rule.name == *name, |known| known == *id).then_some(rule)
-                });
+                let rule =
+                    rules.iter().find_map(|(id, rule)| (approval.rule_id == Some(*id)).then_some(rule));
                 let mut verdict = ask(rule.map(Approver::Rule).ok_or(&gone));
                 if let Some(rule) = rule {
                     verdict.hold = verdict.hold.or(windows::of_rule(tx, run, rule).await?);
@@ -81,7 +79,7 @@ pub(super) async fn decide(
         Some(ApproverKind::Order { checks_losses }) => ask(Ok(Approver::Order { checks_losses })),
         Some(ApproverKind::NoChanges) => ask(Ok(Approver::NoChanges)),
         Some(ApproverKind::Automatic) => ask(Err("the rule that approved the run is not recorded")),
-        // A release up to 0.5.0 approved the run.
+        // The approver was not recorded.
         None => ask(Ok(Approver::User(ANY_USER))),
     })
 }
