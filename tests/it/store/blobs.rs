@@ -55,6 +55,16 @@ async fn an_object_is_written_once_and_read_whole() {
 }
 
 #[tokio::test]
+async fn a_replacement_creates_or_overwrites_an_object() {
+    for Store { name, blobs, .. } in &object_stores::all().await {
+        for text in ["one", "two"] {
+            blobs.replace("runs/unit/it/marker", text.into(), "text/plain").await.unwrap();
+            assert_eq!(blobs.get("runs/unit/it/marker").await.unwrap(), text, "{name}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_store_lists_the_keys_after_a_given_one() {
     for store in &object_stores::all().await {
         let Store { name, blobs, .. } = store;

@@ -113,6 +113,9 @@ impl BlobStore for OnlySigned {
     async fn put(&self, key: &str, _: Bytes, _: &str) -> Result<(), BlobError> {
         panic!("{key} went through the control plane")
     }
+    async fn replace(&self, key: &str, _: Bytes, _: &str) -> Result<(), BlobError> {
+        panic!("{key} went through the control plane")
+    }
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
         panic!("{key} went through the control plane")
     }

@@ -6,7 +6,7 @@
 //! a large object, so the ends of those are spoken here: a block list with `If-None-Match: *` on Azure, a resumable upload
 //! with `ifGenerationMatch=0` on Google's.
 //!
-//! Objects are written once: every write carries its condition, so it may be sent again whatever became of its answer. No
+//! Every write but a replacement carries the condition that its key is new, so it can be retried after a lost response. No
 //! store here checks a SHA-256 of ours, so [`BlobHead::sha256`](plumbline_core::platform::ports::BlobHead) is `None`, and whoever
 //! must know reads the object. Neither platform signs an upload of exactly these bytes, so
 //! [`presign_put`](plumbline_core::platform::ports::BlobStore::presign_put) is refused: large uploads stage in the platform's own

@@ -75,16 +75,8 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
     /// [`BlobError::Conflict`].
     async fn put(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError>;
 
-    /// Writes an object whether or not its key exists, without a conditional write. A failure may leave no object. A store
-    /// that wraps another must forward the call.
-    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
-        self.delete(key).await?;
-        match self.put(key, bytes, content_type).await {
-            // A concurrent replacement has won, as if it had come later.
-            Err(BlobError::Conflict(_)) => Ok(()),
-            result => result,
-        }
-    }
+    /// Writes an object whether or not its key exists, in one step: a failure leaves the old object or the new one.
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError>;
 
     /// The whole object.
     async fn get(&self, key: &str) -> Result<Bytes, BlobError>;

@@ -38,6 +38,10 @@ impl BlobStore for Described {
         self.blobs.put(key, bytes, content_type).await.map_err(|error| told(&self.name, error))
     }
 
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.blobs.replace(key, bytes, content_type).await.map_err(|error| told(&self.name, error))
+    }
+
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
         self.blobs.get(key).await.map_err(|error| told(&self.name, error))
     }

@@ -80,6 +80,10 @@ impl BlobStore for TroubledStore {
         Ok(())
     }
 
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.through(self.inner.replace(key, bytes, content_type)).await
+    }
+
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
         self.through(self.inner.get(key)).await
     }

@@ -155,6 +155,10 @@ async fn answer(
 impl Inner {
     fn create(&self, name: &str, is_list: bool, headers: &HeaderMap, body: Bytes) -> Response {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        if !is_list && !headers.contains_key("if-none-match") {
+            self.shelf.replace(name, body, header("x-ms-blob-content-type"));
+            return (StatusCode::CREATED, [("etag", "\"1\"")]).into_response();
+        }
         assert_eq!(header("if-none-match"), "*", "a write without a condition");
         if self.shelf.open().contains_key(name) {
             return fault(StatusCode::CONFLICT, "BlobAlreadyExists");

@@ -190,12 +190,17 @@ fn decoded(segment: &str) -> String {
 impl Inner {
     fn upload(&self, query: &str, headers: &HeaderMap, body: Bytes) -> Response {
         let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        assert_eq!(asked(query, "ifGenerationMatch").as_deref(), Some("0"), "a write without a condition");
         let name = asked(query, "name").unwrap();
+        let is_whole = asked(query, "uploadType").as_deref() == Some("media");
+        if is_whole && asked(query, "ifGenerationMatch").is_none() {
+            self.shelf.replace(&name, body, header("content-type"));
+            return json!({ "name": name, "generation": "2" }).to_string().into_response();
+        }
+        assert_eq!(asked(query, "ifGenerationMatch").as_deref(), Some("0"), "a write without a condition");
         if self.shelf.open().contains_key(&name) {
             return json_fault(StatusCode::PRECONDITION_FAILED, "conditionNotMet");
         }
-        if asked(query, "uploadType").as_deref() == Some("media") {
+        if is_whole {
             return self.make(&name, body, header("content-type"));
         }
         let mut uploads = self.uploads.lock().unwrap();

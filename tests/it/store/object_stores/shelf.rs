@@ -33,6 +33,10 @@ impl Shelf {
         }
         is_free
     }
+
+    pub fn replace(&self, name: &str, bytes: Bytes, content_type: &str) {
+        self.open().insert(name.to_owned(), Kept { bytes, content_type: content_type.to_owned() });
+    }
 }
 
 /// An object, or the part of it that is asked for, with the headers that both clouds send.

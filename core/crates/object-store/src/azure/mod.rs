@@ -112,10 +112,16 @@ impl AzureStore {
         self.container.join(&full).map_err(|_| BlobError::Refused(format!("invalid object key {key:?}")))
     }
 
-    /// Writes if nothing has the key; a [`BlobError::Conflict`] may be our own earlier success.
-    async fn create(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+    /// With [`PutMode::Create`], a [`BlobError::Conflict`] may be our own earlier success.
+    async fn write(
+        &self,
+        key: &str,
+        bytes: Bytes,
+        content_type: &str,
+        mode: PutMode,
+    ) -> Result<(), BlobError> {
         let path = self.bucket.path(key)?;
-        let mut options = PutOptions::from(PutMode::Create);
+        let mut options = PutOptions::from(mode);
         options.attributes.insert(Attribute::ContentType, content_type.to_owned().into());
         let ended = self.bucket.objects.put_opts(&path, bytes.into(), options).await.map(drop);
         self.written(ended.map_err(|error| self.bucket.fault(key, &error))).await
@@ -175,7 +181,7 @@ fn unusable(_: &object_store::Error) -> BlobError {
 #[async_trait]
 impl BlobStore for AzureStore {
     async fn put(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
-        match self.create(key, bytes.clone(), content_type).await {
+        match self.write(key, bytes.clone(), content_type, PutMode::Create).await {
             // Blocks that somebody left may stand for a blob that is not there: their list is what replaces them.
             Err(BlobError::Conflict(_)) if self.head(key).await?.is_none() => {
                 parts::Parts::begin(self.clone(), key, content_type).in_one_block(bytes).await
@@ -185,6 +191,10 @@ impl BlobStore for AzureStore {
             }
             ended => ended,
         }
+    }
+
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.write(key, bytes, content_type, PutMode::Overwrite).await
     }
 
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {

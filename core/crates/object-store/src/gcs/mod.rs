@@ -99,22 +99,23 @@ impl GcsStore {
         url
     }
 
-    /// Where an object is sent to that nothing may have the name of.
-    fn upload_url(&self, key: &str, kind: &str) -> Result<Url, BlobError> {
+    /// The URL of an upload that replaces any object with the key.
+    fn replacement_url(&self, key: &str, kind: &str) -> Result<Url, BlobError> {
         let full = self.bucket.full(key)?;
         let mut url = self.url(&["upload", "storage", "v1", "b", &self.bucket.name, "o"]);
-        let mut query = url.query_pairs_mut();
-        query
-            .append_pair("uploadType", kind)
-            .append_pair("name", &full)
-            .append_pair("ifGenerationMatch", "0");
-        drop(query);
+        url.query_pairs_mut().append_pair("uploadType", kind).append_pair("name", &full);
         Ok(url)
     }
 
-    /// Writes if nothing has the key; a [`BlobError::Conflict`] may be our own earlier success.
-    async fn create(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
-        let call = Call::new(Method::POST, self.upload_url(key, "media")?);
+    /// The URL of an upload that fails if the key exists. That [`BlobError::Conflict`] may be our own earlier success.
+    fn upload_url(&self, key: &str, kind: &str) -> Result<Url, BlobError> {
+        let mut url = self.replacement_url(key, kind)?;
+        url.query_pairs_mut().append_pair("ifGenerationMatch", "0");
+        Ok(url)
+    }
+
+    async fn write(&self, url: Url, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        let call = Call::new(Method::POST, url);
         let ended = self.send(&call.header("content-type", content_type).body(bytes)).await.map(drop);
         self.written(ended.map_err(|fault| fault.into_blob(&self.bucket.name, key))).await
     }
@@ -172,12 +173,16 @@ fn unusable(_: &object_store::Error) -> BlobError {
 #[async_trait]
 impl BlobStore for GcsStore {
     async fn put(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
-        match self.create(key, bytes.clone(), content_type).await {
+        match self.write(self.upload_url(key, "media")?, key, bytes.clone(), content_type).await {
             Err(conflict @ BlobError::Conflict(_)) => {
                 settle(self, key, bytes.len() as u64, Sha256Digest::of(&bytes), conflict).await
             }
             ended => ended,
         }
+    }
+
+    async fn replace(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
+        self.write(self.replacement_url(key, "media")?, key, bytes, content_type).await
     }
 
     async fn get(&self, key: &str) -> Result<Bytes, BlobError> {
