@@ -211,8 +211,7 @@ check_ledger() {
 }
 
 test_failovers() {
-  # shellcheck disable=SC2034 # installation.sh reads `release`.
-  local seed release=current PLUMB_SERVER=https://replicated.corp.test
+  local seed PLUMB_SERVER=https://replicated.corp.test
   export PLUMB_SERVER
   # For the figures, while the output of commands goes to a file.
   exec 3>&1

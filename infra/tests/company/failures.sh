@@ -92,5 +92,5 @@ break_agent_disk() {
 expect_no_secret_in_logs() {
   cat secrets/{admin,client,git,mail,proxy,stored,vault,wrong} secrets/{migrate,server,staging}/* pool-token |
     grep -vxF "$(<secrets/server/PLUMBLINE_BLOBS_ACCESS_KEY_ID)" >secrets/all
-  ! grep -rlFf secrets/all {agent,doctor,plumb,plumbline,staging}.log || die "these logs contain a secret"
+  ! grep -rlFf secrets/all {agent,doctor,plumb,plumbline,staging,unpaused}.log || die "these logs contain a secret"
 }

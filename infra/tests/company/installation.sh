@@ -4,7 +4,7 @@
 export PLUMB_BUSINESS_UNIT=default PLUMB_CONFIG_DIR=$scratch/config PLUMB_SERVER=https://plumbline.corp.test
 unset PLUMB_API_KEY
 # The directory of the unpacked tarball that is installed.
-release=previous
+release=current
 
 plumb() { timeout --foreground 600 "$release/bin/plumb" "$@"; }
 

@@ -17,6 +17,8 @@ set -euo pipefail
 . infra/tests/company/failures.sh
 # shellcheck source=infra/tests/company/failovers.sh
 . infra/tests/company/failovers.sh
+# shellcheck source=infra/tests/company/upgrades.sh
+. infra/tests/company/upgrades.sh
 
 [ -z "$(ip -oneline address)" ] || die "start this script with test.sh"
 mkdir "$scratch"/{previous,current}
@@ -25,9 +27,6 @@ tar --extract --file "$TARBALL" --directory "$scratch/current" --strip-component
 cd "$scratch"
 export GIT_CONFIG_GLOBAL=/dev/null
 
-# `run_is RUN STATUS`
-run_is() { { plumb run show "$1" --json || true; } | jq -en --arg status "$2" 'input | {status, error}, .status == $status'; }
-
 step "Start the company's systems"
 mkdir -m 700 secrets secrets/{server,migrate,staging} repositories
 chmod 755 repositories
@@ -35,7 +34,7 @@ generate secrets/{admin,client,mail,proxy,stored,vault,wrong,migrate/PGPASSWORD}
   secrets/{server,staging}/{CREDENTIAL_ENCRYPTION_KEY,PLUMBLINE_ROLES_PASSWORD} secrets/server/PLUMBLINE_BLOBS_{ACCESS_KEY_ID,SECRET_ACCESS_KEY}
 cp secrets/server/PLUMBLINE_BLOBS_* secrets/staging
 set_up_network
-start_nginx plumbline:8081 staging:8082 replicated:8083
+start_nginx plumbline:8081 staging:8082 replicated:8083 unpaused:8084
 terminate_tls gateway 127.0.0.3 git:3000 login:9000 s3:8333 vault:8200
 gateway=$!
 start_mail_server
@@ -52,53 +51,12 @@ write_host_settings
 install -d -m 777 signals
 
 test_failovers
-
-step "Install $(plumb --version), and begin an apply on an agent"
-write_settings plumbline 8081 server
-migrate plumbline >>migrate.log
-serve plumbline
-wait_until_ready plumbline
-git init -q -b main repositories/slow
-install -D -m 644 /dev/stdin repositories/slow/slow/main.tf <<HCL
-resource "terraform_data" "slow" {
-  provisioner "local-exec" { command = "touch $scratch/signals/begun; until [ -e $scratch/signals/finish ]; do sleep 0.2; done" }
-}
-HCL
-git -C repositories/slow add .
-git -C repositories/slow -c user.name=Test -c user.email=test@example.com commit -qm Start
-{
-  sign_in
-  plumb integration set checkov mode=off
-  plumb integration set smtp host=mail.corp.test from=plumbline@example.com to=ops@example.com username=plumbline \
-    --secret password <secrets/mail
-  plumb git-credential create git --kind token --host git.corp.test <secrets/git
-  plumb workspace import "$scratch/repositories/slow"
-  create_pool pool-token
-  start_agent
-  agent=$!
-  plumb workspace update slow --pool "$POOL"
-  run=$(plumb run apply slow --no-wait --json | jq -er .id)
-  wait_for 300 "the plan" run_is "$run" awaiting_approval
-  plumb approve "$run" --yes --no-wait
-} >>plumb.log 2>&1
-wait_for 300 "the apply" test -e signals/begun
-
-step "Upgrade the server during the apply, and then the agent"
-release=current
-migrate plumbline >>migrate.log
-serve plumbline
-wait_until_ready plumbline
-touch signals/finish
-wait_for 300 "the end of the apply" run_is "$run" applied
-equals "the state" "$(plumb state pull slow 2>>plumb.log | jq -c '[.resources[].instances[].status]')" "[null]"
-stop_process "$agent"
-start_agent
-equals "a plan after the upgrade" "$(plumb run plan slow --json 2>>plumb.log | jq -r '"\(.status) \(.has_changes)"')" "planned false"
-plumb audit verify >>plumb.log
+create_stacks
+upgrade_without_pause
+upgrade_with_pause
 
 step "Install staging on the same Postgres server"
-"$PLUMBLINE_PG_BIN/psql" --quiet --no-psqlrc --host "$scratch/postgres" --port "$postgres_port" --username postgres \
-  --command "CREATE DATABASE staging OWNER owner"
+create_database staging
 create_bucket staging
 write_settings staging 8082 staging
 fails PLUMBLINE_ROLE_PREFIX migrate staging
@@ -121,6 +79,9 @@ provider "vault" {
 }
 HCL
 {
+  plumb integration set smtp host=mail.corp.test from=plumbline@example.com to=ops@example.com username=plumbline \
+    --secret password <secrets/mail
+  plumb git-credential create git --kind token --host git.corp.test <secrets/git
   plumb config set auth.oidc.issuer https://login.corp.test
   plumb config set auth.oidc.client_id plumbline
   plumb config set auth.oidc.client_secret --stdin <secrets/client

@@ -6,7 +6,7 @@ AS_NOBODY=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups)
 # Only the proxy can resolve git.corp.test.
 set_up_network() {
   ip link set lo up
-  printf '%s\n' "127.0.0.1 localhost $(hostname) mail.corp.test proxy.corp.test" "127.0.0.2 plumbline.corp.test staging.corp.test replicated.corp.test" \
+  printf '%s\n' "127.0.0.1 localhost $(hostname) mail.corp.test proxy.corp.test" "127.0.0.2 "{plumbline,staging,replicated,unpaused}.corp.test \
     "127.0.0.3 login.corp.test s3.corp.test vault.corp.test" >hosts
   { cat hosts && say "127.0.0.3 git.corp.test"; } >proxy-hosts
   mount --bind hosts /etc/hosts
@@ -54,7 +54,7 @@ limit_bodies() {
 start_proxy() {
   printf '%s\n' "Listen 127.0.0.1" "Port 3128" "ConnectPort 443" "BasicAuth plumbline $(<secrets/proxy)" "LogLevel Connect" >secrets/proxy.conf
   start proxy unshare --mount sh -c 'mount --bind proxy-hosts /etc/hosts && exec tinyproxy -d -c secrets/proxy.conf'
-  export HTTPS_PROXY NO_PROXY=plumbline.corp.test,replicated.corp.test,staging.corp.test,login.corp.test,s3.corp.test,vault.corp.test
+  export HTTPS_PROXY NO_PROXY=plumbline.corp.test,replicated.corp.test,staging.corp.test,unpaused.corp.test,login.corp.test,s3.corp.test,vault.corp.test
   HTTPS_PROXY=http://plumbline:$(<secrets/proxy)@proxy.corp.test:3128
 }
 
@@ -70,6 +70,11 @@ start_object_store() {
 create_bucket() {
   wait_for 120 "the bucket $1" curl -fsS --config secrets/s3.curlrc --aws-sigv4 aws:amz:us-east-1:s3 -X PUT "https://s3.corp.test/$1"
 }
+
+# `query DATABASE SQL`
+query() { "$PLUMBLINE_PG_BIN/psql" -qAtX --host "$scratch/postgres" --port "${postgres_port:?}" --username postgres "$1" --command "$2"; }
+
+create_database() { query postgres "CREATE DATABASE $1 OWNER owner"; }
 
 start_identity_provider() {
   CLIENT_SECRET=$(<secrets/client) start provider "$ROOT/ui/node_modules/.bin/tsx" "$ROOT/ui/scripts/identity-provider.ts" \
