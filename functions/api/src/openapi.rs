@@ -127,7 +127,7 @@ fn complete(document: &mut OpenApi) {
     }
 }
 
-/// Adds optional fields to a released schema, whose name generated clients know.
+/// Adds optional fields to a schema without changing its name, which generated clients know.
 fn add_fields(components: &mut Components, name: &str, fields: RefOr<Schema>, description: Option<&str>) {
     let RefOr::T(Schema::Object(mut fields)) = fields else { unreachable!("the fields are a struct") };
     match components.schemas.get_mut(name) {

@@ -1,7 +1,7 @@
 //! Trying what a unit has set up for Slack and Infracost.
 
 use plumbline_core::Deps;
-use plumbline_core::delivery::notifications::tasks::open_outgoing;
+use plumbline_core::delivery::notifications::tasks::open;
 use plumbline_core::platform::adapters::web::{Answer, Question, below};
 use plumbline_core::platform::config::tasks::{open_infracost_key, open_slack_token};
 use plumbline_core::platform::config::{InfracostTest, SlackTest};
@@ -23,7 +23,7 @@ struct SlackAnswer {
 
 /// A [`SlackTest`]: asks Slack who the bot is, and sends a message to where messages go.
 pub(crate) async fn slack(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    let channel = open_outgoing(deps, task).await?;
+    let channel = open(deps, task).await?;
     let bot = match open_slack_token(deps, task).await? {
         Ok(token) => ask_slack(deps, &token).await.map(|answer| (answer.team, answer.user)),
         // An incoming webhook needs no bot.
@@ -31,8 +31,8 @@ pub(crate) async fn slack(deps: &Deps, task: &ClaimedTask) -> Result<Value, Fail
         Err(why) => Err(Failed(why)),
     };
     let (ok, detail) = match (&bot, channel) {
-        (Ok(_), Ok(outgoing)) => {
-            let failure = channels::try_out(deps, &outgoing).await.err();
+        (Ok(_), Ok(delivery)) => {
+            let failure = channels::try_out(deps, &delivery).await.err();
             (failure.is_none(), failure)
         }
         // A bot without a channel is fine so far.

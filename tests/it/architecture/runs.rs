@@ -6,7 +6,7 @@ const RUNS: &str = "core/src/delivery/runs";
 const STAGES: Stages = Stages {
     feature: "runs",
     layers: &["queries", "creation", "planning", "decision", "applying", "ending", "records"],
-    callers: &["released", "tasks"],
+    callers: &["tasks"],
     parts: &["code", "progress"],
 };
 

@@ -62,6 +62,8 @@ pub struct Letter {
     pub authorities: Option<String>,
     /// Who signs in, and with what.
     pub login: Option<(String, SecretText)>,
+    /// Replaces `login`.
+    pub oauth: Option<SmtpOAuth>,
     /// Who it is from.
     pub from: String,
     /// Whom it is for.
@@ -70,14 +72,6 @@ pub struct Letter {
     pub subject: String,
     /// Plain text.
     pub text: String,
-}
-
-/// A delivery with the credentials that the released [`Letter`] has no field for.
-pub struct Outgoing {
-    /// The message and its destination.
-    pub delivery: Delivery,
-    /// Replaces the letter's `login`.
-    pub smtp_oauth: Option<SmtpOAuth>,
 }
 
 /// A Microsoft Entra application that signs in to a mailbox with the client credentials grant.
@@ -102,12 +96,9 @@ struct Said {
     for_programs: Value,
 }
 
-/// The message of a task and its current destination, with the OAuth credentials of an email. `Ok(Err(_))` explains why
-/// it cannot be sent: the business unit's channel was removed or is unusable.
-pub async fn open_outgoing(
-    deps: &Deps,
-    task: &ClaimedTask,
-) -> Result<Result<Outgoing, String>, FailedAttempt> {
+/// The message of a task and its current destination. `Ok(Err(_))` explains why it cannot be sent: the
+/// business unit's channel was removed or is unusable.
+pub async fn open(deps: &Deps, task: &ClaimedTask) -> Result<Result<Delivery, String>, FailedAttempt> {
     let errand: Errand = serde_json::from_value(task.payload.clone())
         .map_err(|_| FailedAttempt::Permanent("the notification task has an invalid payload".into()))?;
     let said = say(deps, task, &errand).await?;
@@ -128,7 +119,7 @@ pub async fn open_outgoing(
     let values = config::service::of_unit(&conn, task.business_unit_id, &settings).await.map_err(database)?;
     let set = Set { deps, values };
     Ok(match set.destination(channel, said) {
-        Ok(outgoing) => Ok(outgoing),
+        Ok(delivery) => Ok(delivery),
         Err(Unset::Missing) => Err(missing(channel)),
         Err(Unset::PartialOAuth) => {
             Err(format!("set all or none of {}", SMTP_OAUTH.map(|setting| setting.name).join(", ")))
@@ -209,7 +200,7 @@ struct Set<'d> {
 }
 
 impl Set<'_> {
-    fn destination(&self, channel: Channel, said: Said) -> Result<Outgoing, Unset> {
+    fn destination(&self, channel: Channel, said: Said) -> Result<Delivery, Unset> {
         let Said { id, message, for_programs } = said;
         let to = match channel {
             Channel::Slack => self.slack(slack::render(&message, id))?,
@@ -224,16 +215,15 @@ impl Set<'_> {
                 body: for_programs,
             },
         };
-        let smtp_oauth = if let Destination::Mail(letter) = &to { self.smtp_oauth(letter)? } else { None };
-        Ok(Outgoing { delivery: Delivery { id, to }, smtp_oauth })
+        Ok(Delivery { id, to })
     }
 
-    fn smtp_oauth(&self, letter: &Letter) -> Result<Option<SmtpOAuth>, Unset> {
+    fn smtp_oauth(&self, from: &str) -> Result<Option<SmtpOAuth>, Unset> {
         let [tenant_id, client_id, client_secret] = SMTP_OAUTH;
         match (self.text(tenant_id), self.text(client_id), self.secret(client_secret)?) {
             (None, None, None) => Ok(None),
             (Some(tenant_id), Some(client_id), Some(client_secret)) => {
-                let mailbox = self.text(&keys::SMTP_USERNAME).unwrap_or_else(|| letter.from.clone());
+                let mailbox = self.text(&keys::SMTP_USERNAME).unwrap_or_else(|| from.to_owned());
                 Ok(Some(SmtpOAuth { mailbox, tenant_id, client_id, client_secret }))
             }
             _ => Err(Unset::PartialOAuth),
@@ -255,13 +245,15 @@ impl Set<'_> {
         let port = self.values.integer(&keys::SMTP_PORT, &self.deps.limits);
         let port = u16::try_from(port).map_err(|_| Unset::Missing)?;
         let to = self.text(&keys::SMTP_TO).ok_or(Unset::Missing)?;
+        let from = self.text(&keys::SMTP_FROM).ok_or(Unset::Missing)?;
         Ok(Letter {
             host: self.text(&keys::SMTP_HOST).ok_or(Unset::Missing)?,
             port,
             encryption: encryption_at(port),
             authorities: self.text(&keys::SMTP_AUTHORITIES),
             login: self.text(&keys::SMTP_USERNAME).zip(self.secret(&keys::SMTP_PASSWORD)?),
-            from: self.text(&keys::SMTP_FROM).ok_or(Unset::Missing)?,
+            oauth: self.smtp_oauth(&from)?,
+            from,
             to: to.split(',').map(|one| one.trim().to_owned()).collect(),
             subject: mail::subject(message),
             text: mail::text(message),

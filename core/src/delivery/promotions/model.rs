@@ -8,7 +8,6 @@ use crate::formats::ids::{ClusterId, RunId, WorkspaceId};
 /// from the source workspace.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
-#[schema(as = NewPromotionRecord)]
 pub struct NewPromotion {
     /// AWS account of the target workspace: a 12-digit ID or `global`.
     pub aws_account_id: Option<String>,
@@ -31,6 +30,11 @@ pub struct NewPromotion {
     pub branch: Option<String>,
     /// Message shown in the run history. At most 1,000 characters.
     pub message: Option<String>,
+    /// The target: a workspace of the next environment with the source's repository and kind. Later promotions reuse it.
+    #[schema(value_type = Option<uuid::Uuid>)]
+    pub target_workspace_id: Option<WorkspaceId>,
+    /// Lets grants and automation rules cover a new target although their selectors do not name its environment.
+    pub confirm_access: bool,
 }
 
 /// Result of a promotion.

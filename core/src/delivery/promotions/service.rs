@@ -20,14 +20,6 @@ use crate::targets::workspaces::selections::Shift;
 use crate::targets::workspaces::writes::{self, Consent, Written};
 use crate::targets::workspaces::{self, InvalidField, Workspace, WorkspaceError, check_branch};
 
-/// A [`NewPromotion`] with the fields that the released type lacks.
-#[derive(Debug, Default)]
-pub struct Request {
-    pub new: NewPromotion,
-    pub target: Option<WorkspaceId>,
-    pub consent: Consent,
-}
-
 /// Result of a promotion.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = Promotion)]
@@ -47,9 +39,8 @@ pub async fn create(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    request: Request,
+    new: &NewPromotion,
 ) -> Result<Promoted, PromotionError> {
-    let new = &request.new;
     ctx.require(Permission::AdministerWorkspaces)?;
     ctx.require(Permission::ApplyRuns)?;
     if let Some(branch) = &new.branch {
@@ -66,7 +57,7 @@ pub async fn create(
         Some(_) => None,
         None => Some(last_applied(tx, id).await?),
     };
-    let (target, written, copied) = match find_target(tx, &source, &environment, &request).await? {
+    let (target, written, copied) = match find_target(tx, &source, &environment, new).await? {
         Some(target) => {
             rules::check_found(&target, new)?;
             // Another directory can name another release. If it does not, the release's owner stops the apply.
@@ -76,7 +67,7 @@ pub async fn create(
             (target, None, Copied::default())
         }
         None => {
-            let written = create_target(tx, deps, ctx, &source, &environment, &request).await?;
+            let written = create_target(tx, deps, ctx, &source, &environment, new).await?;
             let copied = copies::copy(tx, deps, unit, id, written.workspace.id).await?;
             (written.workspace.clone(), Some(written), copied)
         }
@@ -141,10 +132,10 @@ async fn find_target(
     tx: &Tx<'_>,
     source: &Workspace,
     environment: &str,
-    request: &Request,
+    new: &NewPromotion,
 ) -> Result<Option<Workspace>, PromotionError> {
     let there = workspaces::service::siblings(tx, source, environment).await?;
-    if let Some(id) = request.target {
+    if let Some(id) = new.target_workspace_id {
         let reason = format!("must be a workspace in {environment} with the source's repository and kind");
         let named = there.into_iter().find(|one| one.id == id);
         return Ok(Some(named.ok_or_else(|| InvalidField::new("target_workspace_id", reason))?));
@@ -154,7 +145,7 @@ async fn find_target(
     let remembered = known.iter().find(of_source).map(|(_, to)| *to);
     let taken: Vec<WorkspaceId> = known.iter().filter(|pair| !of_source(pair)).map(|(_, to)| *to).collect();
     let candidates = Candidates { there: &there, remembered, taken: &taken };
-    counterparts::select(source, environment, &request.new, &candidates)
+    counterparts::select(source, environment, new, &candidates)
         .map_err(|Ambiguous| PromotionError::Ambiguous { environment: environment.to_owned() })
 }
 
@@ -164,7 +155,7 @@ async fn create_target(
     ctx: &Ctx,
     source: &Workspace,
     environment: &str,
-    Request { new, consent, .. }: &Request,
+    new: &NewPromotion,
 ) -> Result<Written, PromotionError> {
     let copy = rules::copy_of(source, environment, new);
     counterparts::check_copy(source, &copy)?;
@@ -172,7 +163,7 @@ async fn create_target(
     counterparts::check_workflow(source, environment)?;
     rules::require_inputs(source, new)?;
     rules::check_cluster(source, copy.cluster_id)?;
-    Ok(writes::copy(tx, deps, ctx, source, copy, *consent).await?)
+    Ok(writes::copy(tx, deps, ctx, source, copy, Consent::of(new.confirm_access)).await?)
 }
 
 /// Asks for a run that waits for an approval.

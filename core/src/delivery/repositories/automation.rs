@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ApplyMode, Repository, RepositoryChange, RepositoryError, store};
+use super::{ApplyMode, Repository, RepositoryError, store};
 use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::ForgeKind;
@@ -37,8 +37,7 @@ pub struct RepositoryView {
 
 /// Result of connecting a repository.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
-#[schema(as = ConnectedRepository)]
-pub struct ConnectedView {
+pub struct ConnectedRepository {
     /// The repository.
     pub repository: RepositoryView,
     /// The task that registers the webhook and runs the first sync.
@@ -56,8 +55,7 @@ pub struct ConnectedView {
 /// Request to update a repository. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
-#[schema(as = RepositoryChange)]
-pub struct RepositoryEdit {
+pub struct RepositoryChange {
     /// The product that hosts the repository. `none` stops all use of its API.
     pub forge: Option<ForgeKind>,
     /// Git credential for the forge's API. `null` selects the HTTPS credential that covers the repository.
@@ -86,13 +84,6 @@ pub struct RepositoryEdit {
     pub default_apply_mode: Option<Option<ApplyMode>>,
     /// Also gives the existing workspaces the `default_apply_mode` of this request, except those that are `plan_only`.
     pub switch_workspaces: bool,
-}
-
-impl From<RepositoryChange> for RepositoryEdit {
-    fn from(change: RepositoryChange) -> Self {
-        let RepositoryChange { forge, api_credential_id, allow_forks, trusted_bots, show_diffs } = change;
-        Self { forge, api_credential_id, allow_forks, trusted_bots, show_diffs, ..Self::default() }
-    }
 }
 
 /// Adds the opt-ins and the webhook warning to repositories that the caller has read.
@@ -131,7 +122,7 @@ pub(super) async fn set(
     tx: &Tx<'_>,
     batch: &mut Batch,
     repository: Repository,
-    change: &RepositoryEdit,
+    change: &RepositoryChange,
 ) -> Result<(RepositoryView, bool), RepositoryError> {
     let mut view = view(tx, repository).await?;
     let mut is_changed = false;

@@ -32,8 +32,7 @@ pub mod warnings;
 #[cfg(feature = "store")]
 pub use error::RepositoryError;
 pub use model::{
-    ApplyMode, ConnectRepository, ConnectedRepository, Delivery, DeliveryVerdict, Repository,
-    RepositoryChange, WorkspaceGit, WorkspaceGitChange,
+    ApplyMode, ConnectRepository, Delivery, DeliveryVerdict, Repository, WorkspaceGit, WorkspaceGitChange,
 };
 #[cfg(feature = "store")]
 pub(crate) use store::{deliveries, tracked};

@@ -5,10 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::formats::forges::ForgeKind;
 use crate::formats::ids::{
-    BusinessUnitId, DeliveryId, GitCredentialId, PullRequestId, RepositoryId, RunId, TaskId, WorkspaceId,
+    BusinessUnitId, DeliveryId, GitCredentialId, PullRequestId, RepositoryId, RunId, WorkspaceId,
 };
 use crate::formats::text::words;
-use crate::targets::workspaces::present;
 
 words! {
     /// When a change from Git is applied.
@@ -90,41 +89,6 @@ pub struct ConnectRepository {
     /// Opt in only these workspaces. If absent, all workspaces of the repository are opted in.
     #[serde(default)]
     pub workspace_ids: Option<Vec<WorkspaceId>>,
-}
-
-/// Result of connecting a repository.
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = ConnectedRepositoryRecord)]
-pub struct ConnectedRepository {
-    /// The repository.
-    pub repository: Repository,
-    /// The task that registers the webhook and runs the first sync.
-    pub task_id: TaskId,
-    /// The URL that is registered as the webhook.
-    pub webhook_url: Option<String>,
-    /// The workspaces that are opted in.
-    pub workspace_ids: Vec<WorkspaceId>,
-    /// Risks that the caller should know about.
-    pub warnings: Vec<String>,
-}
-
-/// Request to update a repository. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields, default)]
-#[schema(as = RepositoryChangeRecord)]
-pub struct RepositoryChange {
-    /// The product that hosts the repository. `none` stops all use of its API.
-    pub forge: Option<ForgeKind>,
-    /// Git credential for the forge's API. `null` selects the HTTPS credential that covers the repository.
-    #[serde(deserialize_with = "present")]
-    #[schema(value_type = Option<uuid::Uuid>)]
-    pub api_credential_id: Option<Option<GitCredentialId>>,
-    /// Whether an operator can start plans for a pull request from a fork.
-    pub allow_forks: Option<bool>,
-    /// Replaces the logins of bots whose pull requests are planned automatically.
-    pub trusted_bots: Option<Vec<String>>,
-    /// Whether comments in a private repository include redacted attribute diffs.
-    pub show_diffs: Option<bool>,
 }
 
 /// A webhook delivery with a valid signature. Its body is not stored.

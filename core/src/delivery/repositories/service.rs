@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::automation::{self, ConnectedView, RepositoryEdit, RepositoryView};
+use super::automation::{self, ConnectedRepository, RepositoryChange, RepositoryView};
 use super::{
     ConnectRepository, Delivery, Repository, RepositoryError, deliveries, requests, settings, store, tracked,
 };
@@ -40,7 +40,7 @@ pub async fn connect(
     deps: &Deps,
     ctx: &Ctx,
     request: &ConnectRepository,
-) -> Result<ConnectedView, RepositoryError> {
+) -> Result<ConnectedRepository, RepositoryError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let unit = ctx.unit()?;
     let url = RepoUrl::parse(&request.url, deps.local_repos())
@@ -97,7 +97,7 @@ pub async fn connect(
         json!({ "repository": repository, "webhook_url": webhook_url, "workspaces": workspace_ids.len() });
     record(tx, ctx, &repository, Action::RepositoryConnect, details).await?;
     let repository = automation::view(tx, repository).await?;
-    Ok(ConnectedView { repository, task_id, webhook_url, workspace_ids, warnings })
+    Ok(ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings })
 }
 
 /// An admin who connects again, for example to repair the webhook, may not expect that to opt workspaces in.
@@ -140,7 +140,7 @@ pub async fn update(
     ctx: &Ctx,
     id: RepositoryId,
     version: Option<i32>,
-    change: RepositoryEdit,
+    change: RepositoryChange,
 ) -> Result<RepositoryView, RepositoryError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let mut conn = deps.db.conn().await?;

@@ -19,6 +19,9 @@ pub enum ScheduleError {
     /// The workspace has as many as it may have.
     #[error("the workspace has reached the limit of {0} schedules; delete one first")]
     TooMany(i64),
+    /// The caller has only a grant, and no grant covers the schedule.
+    #[error("an operator or admin set this schedule, so a grant cannot change it; create another schedule")]
+    NotGranted,
     /// The edit was made to an older version.
     #[error("the schedule was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {

@@ -15,14 +15,12 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants;
 use crate::platform::page::{Page, PageRequest};
-use crate::targets::workspaces::{self, InvalidField};
+use crate::targets::workspaces::{self};
 
 /// Schedules of one workspace.
 const SCHEDULES_MAX: i64 = 50;
 /// Times that are shown in advance.
 const TIMES_SHOWN: usize = 3;
-/// The field of the error that refuses a change to a schedule which no grant covers. [`ScheduleError`] cannot grow.
-pub const OWNER_FIELD: &str = "owner";
 
 /// Makes a schedule in the caller's transaction.
 #[plumbline_macros::boxed]
@@ -160,9 +158,7 @@ async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: ScheduleId) -> Result<Schedule, Schedu
     let schedule = store::lock(tx, ctx.scope, id).await?.ok_or(ScheduleError::NotFound("schedule"))?;
     require(tx, ctx, schedule.workspace_id, schedule.command).await?;
     if grantee(ctx).is_some() && !store::is_granted(tx, id).await? {
-        let reason =
-            "an operator or admin set this schedule, so a grant cannot change it; create another schedule";
-        return Err(InvalidField::new(OWNER_FIELD, reason).into());
+        return Err(ScheduleError::NotGranted);
     }
     business_units::service::require_in_use::<ScheduleError>(tx, ctx, schedule.business_unit_id).await?;
     Ok(schedule)

@@ -64,7 +64,6 @@ pub struct CurrentApiKey {
 /// Request to create an API key.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = NewApiKeyRecord)]
 pub struct NewApiKey {
     /// Name of the key, 1 to 255 characters.
     pub name: String,
@@ -77,10 +76,20 @@ pub struct NewApiKey {
     /// Time at which the key expires. Default: never.
     #[serde(default)]
     pub expires_at: Option<DateTime<Utc>>,
+    /// Whether the key can manage the business unit's teams and grants. Requires the `admin` capability and no
+    /// `workspace_ids`.
+    #[serde(default)]
+    pub manages_access: bool,
+    /// Whether the key can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    pub reads_setup: bool,
+    /// Whether the key can list, export and verify the audit log, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    pub reads_audit: bool,
 }
 
 impl NewApiKey {
-    pub fn default_capability() -> Capability {
+    fn default_capability() -> Capability {
         Capability::Read
     }
 }

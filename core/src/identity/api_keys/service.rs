@@ -64,24 +64,31 @@ pub async fn current(deps: &Deps, ctx: &Ctx) -> Result<super::CurrentApiKey, Api
     store::find_current(&deps.db.conn().await?, id).await?.ok_or(ApiKeyError::NotFound)
 }
 
+impl NewApiKey {
+    /// The requested rights beyond the capability.
+    pub fn rights(&self) -> KeyRights {
+        KeyRights {
+            manages_access: self.manages_access,
+            reads_setup: self.reads_setup,
+            reads_audit: self.reads_audit,
+        }
+    }
+}
+
 /// Makes a key that acts for the caller.
 #[plumbline_macros::boxed]
-pub async fn create(
-    deps: &Deps,
-    ctx: &Ctx,
-    new: &NewApiKey,
-    rights: KeyRights,
-) -> Result<MintedKey, ApiKeyError> {
+pub async fn create(deps: &Deps, ctx: &Ctx, new: &NewApiKey) -> Result<MintedKey, ApiKeyError> {
     ctx.require(Permission::AdministerKeys)?;
     let (unit, owner) = (ctx.unit()?, ctx.person()?);
     rules::check(new)?;
+    let rights = new.rights();
     if let Some((field, reason)) = rights.refusal(new.capability, new.workspace_ids.is_some()) {
         return Err(ApiKeyError::Invalid { field, reason });
     }
     let (secret, token) = mint();
     deps.db
         .transaction(async |tx| {
-            let key = insert(deps, tx, unit, new, &secret, owner, rights).await?;
+            let key = insert(deps, tx, unit, new, &secret, owner).await?;
             let details = json!({
                 "name": key.name, "token_prefix": key.token_prefix, "capability": key.capability,
                 "workspace_ids": key.workspace_ids, "expires_at": key.expires_at,
@@ -148,14 +155,17 @@ pub async fn rotate(
             let before = find_of_person(tx, ctx, id).await?;
             let unit = before.business_unit_id;
             business_units::service::require_in_use::<ApiKeyError>(tx, ctx, unit).await?;
+            let rights = managers::rights(tx, id.0).await?;
             let new = NewApiKey {
                 name: before.name,
                 capability: before.capability,
                 workspace_ids: before.workspace_ids,
                 expires_at: rotation.expires_at.or(before.expires_at),
+                manages_access: rights.manages_access,
+                reads_setup: rights.reads_setup,
+                reads_audit: rights.reads_audit,
             };
-            let rights = managers::rights(tx, id.0).await?;
-            let key = insert(deps, tx, unit, &new, &secret, owner, rights).await?;
+            let key = insert(deps, tx, unit, &new, &secret, owner).await?;
             store::supersede(tx, unit, id, key.id, overlap_hours).await?;
             let details = json!({
                 "superseded_by_id": key.id, "overlap_hours": overlap_hours, "token_prefix": key.token_prefix,
@@ -292,10 +302,9 @@ async fn insert(
     new: &NewApiKey,
     secret: &Secret,
     owner: UserId,
-    rights: KeyRights,
 ) -> Result<ApiKeyView, ApiKeyError> {
     let id: ApiKeyId = deps.ids.mint();
-    if !store::insert(tx, id, unit, new, secret, owner, rights).await? {
+    if !store::insert(tx, id, unit, new, secret, owner, new.rights()).await? {
         return Err(ApiKeyError::Invalid { field: "expires_at", reason: "must be in the future" });
     }
     if let Some(listed) = &new.workspace_ids {

@@ -64,6 +64,9 @@ fn names_and_lists_that_cannot_be_are_refused() {
         capability: Capability::Read,
         workspace_ids,
         expires_at: None,
+        manages_access: false,
+        reads_setup: false,
+        reads_audit: false,
     };
     let some = |count| Some(vec![WorkspaceId(Uuid::nil()); count]);
     for good in [new("ci", None), new(&"x".repeat(255), some(1)), new("é", some(500))] {

@@ -41,7 +41,6 @@ pub struct TrustRuleView {
 /// Request to create a trust rule.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = NewTrustRuleRecord)]
 pub struct NewTrustRule {
     /// Name of the rule, 1 to 255 characters.
     pub name: String,
@@ -64,14 +63,24 @@ pub struct NewTrustRule {
     /// Lifetime of issued keys, 5 to 120 minutes. Default: 15.
     #[serde(default = "NewTrustRule::default_key_minutes")]
     pub key_minutes: i32,
+    /// Whether issued keys can manage the business unit's teams and grants. Requires the `admin` capability and no
+    /// `workspace_ids`.
+    #[serde(default)]
+    pub manages_access: bool,
+    /// Whether issued keys can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    pub reads_setup: bool,
+    /// Whether issued keys can list, export and verify the audit log, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    pub reads_audit: bool,
 }
 
 impl NewTrustRule {
-    pub fn default_capability() -> Capability {
+    fn default_capability() -> Capability {
         Capability::Plan
     }
 
-    pub fn default_key_minutes() -> i32 {
+    fn default_key_minutes() -> i32 {
         15
     }
 }

@@ -29,6 +29,17 @@ const RULES_MAX: i64 = 200;
 /// How soon a short task usually has its result.
 const PENDING_SECONDS: u64 = 2;
 
+impl NewTrustRule {
+    /// The requested rights beyond the capability.
+    pub fn rights(&self) -> KeyRights {
+        KeyRights {
+            manages_access: self.manages_access,
+            reads_setup: self.reads_setup,
+            reads_audit: self.reads_audit,
+        }
+    }
+}
+
 /// Makes a rule in the caller's transaction, so that an idempotency key can commit with it.
 #[plumbline_macros::boxed]
 pub async fn create(
@@ -36,11 +47,11 @@ pub async fn create(
     deps: &Deps,
     ctx: &Ctx,
     new: &NewTrustRule,
-    rights: KeyRights,
 ) -> Result<TrustRuleView, CiLoginError> {
     ctx.require(Permission::AdministerKeys)?;
     let unit = ctx.unit()?;
     rules::check(new, deps.allow_private_addresses)?;
+    let rights = new.rights();
     if let Some((field, reason)) = rights.refusal(new.capability, new.workspace_ids.is_some()) {
         return Err(CiLoginError::Invalid { field, reason });
     }

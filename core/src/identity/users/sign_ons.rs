@@ -42,7 +42,7 @@ pub struct SignOn {
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = UserView)]
 pub struct ListedUser {
-    /// The released fields.
+    /// The user's other fields.
     #[serde(flatten)]
     pub user: UserView,
     /// Whether the user is disabled only until their next single sign-on.

@@ -1,4 +1,5 @@
-//! The keys of a service that the released `Service` and `Module` cannot get.
+//! The keys of a service that have their own columns. They are not part of `Service` or `Module`, so changing one causes
+//! no upgrade.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -15,7 +15,7 @@ use super::service::{lock, lock_for, record, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    ChangeRequest, Instance, InstanceAction, InstanceError, InstanceStatus, NamedInstance,
+    Instance, InstanceAction, InstanceChange, InstanceError, InstanceStatus, NamedInstance,
     NewInstancePreview, actions, activity_store, changes_store, definitions, deliveries, outputs, rules,
 };
 use crate::Deps;
@@ -35,7 +35,7 @@ pub async fn change(
     deps: &Deps,
     ctx: &Ctx,
     id: InstanceId,
-    request: &ChangeRequest,
+    request: &InstanceChange,
 ) -> Result<NamedInstance, InstanceError> {
     ctx.require(Permission::OrderInstances)?;
     deps.db
@@ -217,7 +217,7 @@ impl Edit<'_> {
     }
 
     /// Queues the installation of a new size or new inputs, if the request has any.
-    async fn reconfigure(&self, request: &ChangeRequest) -> Result<(), InstanceError> {
+    async fn reconfigure(&self, request: &InstanceChange) -> Result<(), InstanceError> {
         let (tx, ids, found, instance) = (self.tx, self.deps.ids, self.found, &self.found.instance);
         let size = request.size.as_deref().unwrap_or(&instance.size);
         if request.size.is_none() && request.inputs.is_none() {

@@ -62,7 +62,7 @@ fn service(row: &Row) -> Result<FleetService, DbError> {
     }))
 }
 
-/// What the released summary of a service lacks.
+/// The facts that decide a service's status.
 #[derive(Default)]
 pub(super) struct Problems {
     pub(super) is_retired: bool,

@@ -118,13 +118,13 @@ pub(crate) mod wishes;
 pub use error::InstanceError;
 pub use lifecycle::InstanceStatus;
 pub use model::{
-    Fleet, FleetService, Instance, InstanceChange, InstanceDetail, InstanceEvent, InstanceHealth,
-    NewInstance, RetainedVolume, RevealedOutputs, UnknownRelease, UnseenCluster,
+    Fleet, FleetService, Instance, InstanceDetail, InstanceEvent, InstanceHealth, RetainedVolume,
+    RevealedOutputs, UnknownRelease, UnseenCluster,
 };
 #[cfg(feature = "store")]
 pub(crate) use rules::namespace;
 pub use rules::{lifetime, release_name, way_to_deleting};
 pub use views::{
-    ChangeRequest, ForceMode, InstanceAction, InstanceAttention, InstanceFilter, InstanceOverview,
-    NamedDetail, NamedInstance, NewInstancePreview, OrderRequest, SecretDelivery,
+    ForceMode, InstanceAction, InstanceAttention, InstanceChange, InstanceFilter, InstanceOverview,
+    NamedDetail, NamedInstance, NewInstance, NewInstancePreview, SecretDelivery,
 };

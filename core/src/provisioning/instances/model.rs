@@ -11,7 +11,6 @@ use crate::formats::ids::{BusinessUnitId, InstanceId, TaskId, UserId};
 use crate::formats::text::words;
 use crate::provisioning::catalog::Rollout;
 use crate::targets::cloud_accounts::MaskedSecret;
-use crate::targets::workspaces::present;
 
 words! {
     /// Whether an instance's workloads are ready.
@@ -116,38 +115,6 @@ pub struct InstanceEvent {
     pub task_id: Option<TaskId>,
     /// When the event occurred.
     pub at: DateTime<Utc>,
-}
-
-/// Request to create an instance.
-#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = NewInstanceRecord)]
-pub struct NewInstance {
-    /// Name of the catalog service.
-    pub service_type: String,
-    /// Name of one of the service's sizes.
-    pub size: String,
-    /// Time to live, such as `12h` or `7d`. Defaults to the service's default TTL.
-    #[serde(default)]
-    pub ttl: Option<String>,
-    /// Input values, which must match the service's input schema.
-    #[serde(default)]
-    #[schema(value_type = Object)]
-    pub inputs: Map<String, Value>,
-}
-
-/// Request to update an instance. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = InstanceChangeRecord)]
-pub struct InstanceChange {
-    /// New size. The resize starts immediately.
-    #[serde(default)]
-    pub size: Option<String>,
-    /// New time to live, counted from now, such as `7d`. `null` removes the expiry.
-    #[serde(default, deserialize_with = "present")]
-    #[schema(value_type = Option<String>)]
-    pub ttl: Option<Option<String>>,
 }
 
 /// An instance's connection details in plaintext.

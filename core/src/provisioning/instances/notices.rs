@@ -17,7 +17,7 @@ pub(super) async fn announce(
     send(tx, ids, instance, event, facts(instance)).await
 }
 
-/// `failure` is `None` for a failed deletion and for lost data, which the released enum lacks.
+/// `failure` is `None` for a failed deletion and for lost data.
 pub(super) async fn announce_failure(
     tx: &Tx<'_>,
     ids: IdSource,

@@ -12,7 +12,7 @@ use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
     Instance, InstanceAction, InstanceDetail, InstanceError, InstanceFilter, InstanceStatus, NamedDetail,
-    NamedInstance, OrderRequest, RevealedOutputs, actions, activity_store, attention, changes, changes_store,
+    NamedInstance, NewInstance, RevealedOutputs, actions, activity_store, attention, changes, changes_store,
     deliveries, live_store, module_health, outputs, outputs_store, rules, secrets, volumes_store,
 };
 use crate::Deps;
@@ -36,7 +36,7 @@ pub async fn order(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
-    new: OrderRequest,
+    new: NewInstance,
 ) -> Result<NamedInstance, InstanceError> {
     ctx.require(Permission::OrderInstances)?;
     let unit = ctx.unit()?;

@@ -1,4 +1,4 @@
-//! The API's requests and responses for instances. They extend the released types of `model`, which cannot get fields.
+//! The API's requests and responses for instances.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -142,8 +142,7 @@ pub struct NewInstancePreview {
 /// Request to create an instance.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = NewInstance)]
-pub struct OrderRequest {
+pub struct NewInstance {
     /// Name of the catalog service.
     pub service_type: String,
     /// Name of one of the service's sizes.
@@ -169,8 +168,7 @@ pub struct OrderRequest {
 /// Request to update an instance. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = InstanceChange)]
-pub struct ChangeRequest {
+pub struct InstanceChange {
     /// New name. The release name, namespace and endpoint do not change.
     #[serde(default)]
     pub name: Option<String>,

@@ -2,7 +2,6 @@
 
 use axum::http::StatusCode;
 use plumbline_core::delivery::schedules::ScheduleError;
-use plumbline_core::delivery::schedules::service::OWNER_FIELD;
 
 use super::Problem;
 use crate::etag;
@@ -13,8 +12,8 @@ impl From<ScheduleError> for Problem {
         let conflict = |slug, title, detail: String| Self::new(StatusCode::CONFLICT, slug, title, detail);
         match error {
             ScheduleError::NotFound(what) => Self::not_found(what),
-            ScheduleError::Invalid(error) if error.field == OWNER_FIELD => {
-                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", error.reason)
+            ScheduleError::NotGranted => {
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", sentence)
             }
             ScheduleError::Invalid(error) => error.into(),
             ScheduleError::Exists => conflict("schedule-exists", "The schedule already exists", sentence),

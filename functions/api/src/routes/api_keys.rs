@@ -4,48 +4,18 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
-use plumbline_core::formats::ids::{ApiKeyId, WorkspaceId};
+use plumbline_core::formats::ids::ApiKeyId;
 use plumbline_core::identity::api_keys::{self, ApiKeyView, MintedKey, NewApiKey, Rotation};
 use plumbline_core::identity::users::sign_ons;
-use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
 use plumbline_core::platform::teams::managers::{self, KeyRights};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
-
-/// Request to create an API key.
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = NewApiKey)]
-struct KeyRequest {
-    /// Name of the key, 1 to 255 characters.
-    name: String,
-    /// Access level of the key. Default: `read`.
-    #[serde(default = "NewApiKey::default_capability")]
-    capability: Capability,
-    /// Workspaces to restrict the key to. Default: all workspaces in the business unit.
-    #[serde(default)]
-    workspace_ids: Option<Vec<WorkspaceId>>,
-    /// Time at which the key expires. Default: never.
-    #[serde(default)]
-    expires_at: Option<DateTime<Utc>>,
-    /// Whether the key can manage the business unit's teams and grants. Requires the `admin` capability and no
-    /// `workspace_ids`.
-    #[serde(default)]
-    manages_access: bool,
-    /// Whether the key can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
-    #[serde(default)]
-    reads_setup: bool,
-    /// Whether the key can list, export and verify the audit log, with any capability. Requires no `workspace_ids`.
-    #[serde(default)]
-    reads_audit: bool,
-}
 
 /// An API key, without its token.
 #[derive(Serialize, utoipa::ToSchema)]
@@ -135,19 +105,15 @@ async fn list_api_keys(
 }
 
 /// Create an API key that acts as the caller. The token is returned only once; a retry creates another key.
-#[utoipa::path(post, path = "/api-keys", tag = "api-keys", request_body = KeyRequest,
+#[utoipa::path(post, path = "/api-keys", tag = "api-keys", request_body = NewApiKey,
     responses((status = 201, body = IssuedKey)))]
 async fn create_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Body(request): Body<KeyRequest>,
+    Body(new): Body<NewApiKey>,
 ) -> Result<Response, Problem> {
-    let KeyRequest { name, capability, workspace_ids, expires_at, manages_access, reads_setup, reads_audit } =
-        request;
-    let rights = KeyRights { manages_access, reads_setup, reads_audit };
-    let new = NewApiKey { name, capability, workspace_ids, expires_at };
-    let minted = api_keys::service::create(&deps, &ctx, &new, rights).await?;
-    Ok(created(IssuedKey::new(minted, rights)))
+    let minted = api_keys::service::create(&deps, &ctx, &new).await?;
+    Ok(created(IssuedKey::new(minted, new.rights())))
 }
 
 /// Get an API key.

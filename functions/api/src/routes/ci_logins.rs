@@ -1,19 +1,16 @@
 //! Sign-in of CI systems, and the rules that say whose tokens are taken.
 
-use std::collections::BTreeMap;
-
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::formats::ids::{TrustRuleId, WorkspaceId};
+use plumbline_core::formats::ids::TrustRuleId;
 use plumbline_core::formats::notices::{Notice, as_texts};
 use plumbline_core::identity::ci_logins::{self, CiKey, CiLogin, NewTrustRule, TrustRuleView};
-use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
 use plumbline_core::platform::teams::managers::{self, KeyRights};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::{Caller, Client};
@@ -21,44 +18,6 @@ use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::notices::warned;
 use crate::problem::Problem;
-
-/// Request to create a trust rule.
-#[derive(Deserialize, utoipa::ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = NewTrustRule)]
-struct RuleRequest {
-    /// Name of the rule, 1 to 255 characters.
-    name: String,
-    /// Required issuer (`iss` claim), such as `https://token.actions.githubusercontent.com`.
-    issuer: String,
-    /// Required audience (`aud` claim) of the token.
-    audience: String,
-    /// Required subject (`sub` claim), such as `repo:acme/infra:ref:refs/heads/main`. `*` matches any text without a
-    /// colon.
-    subject: String,
-    /// Additional claims that must match exactly, such as `environment`.
-    #[serde(default)]
-    claims: BTreeMap<String, String>,
-    /// Access level of issued keys. Default: `plan`.
-    #[serde(default = "NewTrustRule::default_capability")]
-    capability: Capability,
-    /// Workspaces to restrict issued keys to. Default: all workspaces in the business unit.
-    #[serde(default)]
-    workspace_ids: Option<Vec<WorkspaceId>>,
-    /// Lifetime of issued keys, 5 to 120 minutes. Default: 15.
-    #[serde(default = "NewTrustRule::default_key_minutes")]
-    key_minutes: i32,
-    /// Whether issued keys can manage the business unit's teams and grants. Requires the `admin` capability and no
-    /// `workspace_ids`.
-    #[serde(default)]
-    manages_access: bool,
-    /// Whether issued keys can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
-    #[serde(default)]
-    reads_setup: bool,
-    /// Whether issued keys can list, export and verify the audit log, with any capability. Requires no `workspace_ids`.
-    #[serde(default)]
-    reads_audit: bool,
-}
 
 /// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
 #[derive(Serialize, utoipa::ToSchema)]
@@ -127,7 +86,7 @@ async fn list_trust_rules(
 }
 
 /// Create a CI trust rule. It defines which OIDC tokens are accepted and what access they grant.
-#[utoipa::path(post, path = "/ci-trust-rules", tag = "ci-trust-rules", request_body = RuleRequest,
+#[utoipa::path(post, path = "/ci-trust-rules", tag = "ci-trust-rules", request_body = NewTrustRule,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = ShownRule),
@@ -136,27 +95,11 @@ async fn list_trust_rules(
 async fn create_trust_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<RuleRequest>,
+    once: Once<NewTrustRule>,
 ) -> Result<Response, Problem> {
-    once.answer_and_wake(&deps, &ctx, async |tx, request| {
-        let RuleRequest {
-            name,
-            issuer,
-            audience,
-            subject,
-            claims,
-            capability,
-            workspace_ids,
-            key_minutes,
-            manages_access,
-            reads_setup,
-            reads_audit,
-        } = request;
-        let rights = KeyRights { manages_access, reads_setup, reads_audit };
-        let new =
-            NewTrustRule { name, issuer, audience, subject, claims, capability, workspace_ids, key_minutes };
-        let record = ci_logins::service::create(tx, &deps, &ctx, &new, rights).await?;
-        let rule = ShownRule::new(record, rights);
+    once.answer_and_wake(&deps, &ctx, async |tx, new| {
+        let record = ci_logins::service::create(tx, &deps, &ctx, &new).await?;
+        let rule = ShownRule::new(record, new.rights());
         let notices = rule.warnings.clone();
         Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", rule.record.id), warned(rule, notices)))
     })

@@ -11,7 +11,7 @@ use plumbline_core::formats::ids::InstanceId;
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::provisioning::instances::fleet::AssessedFleet;
 use plumbline_core::provisioning::instances::{
-    self, ChangeRequest, ForceMode, InstanceFilter, InstanceStatus, NamedDetail, NamedInstance, OrderRequest,
+    self, ForceMode, InstanceChange, InstanceFilter, InstanceStatus, NamedDetail, NamedInstance, NewInstance,
     RevealedOutputs, service,
 };
 use serde::Deserialize;
@@ -81,7 +81,7 @@ async fn list_instances(
 }
 
 /// Order a service instance. Provisioning takes several minutes; the status then becomes `ready`.
-#[utoipa::path(post, path = "/instances", tag = "instances", request_body = OrderRequest,
+#[utoipa::path(post, path = "/instances", tag = "instances", request_body = NewInstance,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 202, body = NamedInstance, description = "Provisioning is queued. Poll the `Location` URL."),
@@ -90,7 +90,7 @@ async fn list_instances(
 async fn create_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<OrderRequest>,
+    once: Once<NewInstance>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, new| {
         let made = service::order(tx, &deps, &ctx, new).await?;
@@ -111,7 +111,7 @@ async fn get_instance(
 }
 
 /// Change an instance's settings. A new size or new inputs start an upgrade immediately.
-#[utoipa::path(patch, path = "/instances/{id}", tag = "instances", request_body = ChangeRequest,
+#[utoipa::path(patch, path = "/instances/{id}", tag = "instances", request_body = InstanceChange,
     params(("id" = Uuid, Path)),
     responses(
         (status = 200, body = NamedInstance),
@@ -121,7 +121,7 @@ async fn update_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
-    Body(change): Body<ChangeRequest>,
+    Body(change): Body<InstanceChange>,
 ) -> Result<Json<NamedInstance>, Problem> {
     let changed = service::change(&deps, &ctx, id, &change).await?;
     deps.waker.wake(Duration::ZERO).await;

@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::downloads;
-use plumbline_core::delivery::runs::plans::{self, ChangeFilter, ChangeSearch, PlanChanges, PlanView};
+use plumbline_core::delivery::runs::plans::{self, ChangeFilter, PlanChanges, PlanView};
 use plumbline_core::delivery::runs::progress::{self, ChangeStatus, RunProgress};
 use plumbline_core::delivery::runs::service::early_diffs;
 use plumbline_core::formats::ids::RunId;
@@ -90,9 +90,14 @@ async fn list_plan_changes(
     Path(id): Path<RunId>,
     Query(query): Query<ListChanges>,
 ) -> Result<Json<PlanChanges>, Problem> {
-    let filter = ChangeFilter { risk: query.risk, action: query.action, address: query.address };
-    let search = ChangeSearch { filter, kind: query.kind, text: query.q };
-    Ok(Json(plans::search(&deps, &ctx, id, &search, (query.cursor, query.limit)).await?))
+    let filter = ChangeFilter {
+        risk: query.risk,
+        action: query.action,
+        address: query.address,
+        kind: query.kind,
+        text: query.q,
+    };
+    Ok(Json(plans::search(&deps, &ctx, id, &filter, (query.cursor, query.limit)).await?))
 }
 
 /// Which changes of an apply.

@@ -5,7 +5,9 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::repositories::automation::{ConnectedView, RepositoryEdit, RepositoryView};
+use plumbline_core::delivery::repositories::automation::{
+    ConnectedRepository, RepositoryChange, RepositoryView,
+};
 use plumbline_core::delivery::repositories::warnings::Written;
 use plumbline_core::delivery::repositories::{
     self, ConnectRepository, Delivery, WorkspaceGit, WorkspaceGitChange,
@@ -53,7 +55,7 @@ async fn list_repositories(
 
 /// Connect a repository. Opts its workspaces in, and queues a task that registers the webhook and runs the first sync.
 #[utoipa::path(post, path = "/repositories", tag = "repositories", request_body = ConnectRepository,
-    params(("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = ConnectedView)))]
+    params(("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = ConnectedRepository)))]
 async fn connect_repository(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -80,16 +82,16 @@ async fn get_repository(
 }
 
 /// Update a repository. Omitted fields are unchanged.
-#[utoipa::path(patch, path = "/repositories/{id}", tag = "repositories", request_body = RepositoryEdit,
+#[utoipa::path(patch, path = "/repositories/{id}", tag = "repositories", request_body = RepositoryChange,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)), responses((status = 200, body = RepositoryView)))]
 async fn update_repository(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RepositoryId>,
     seen: IfMatch,
-    Body(change): Body<RepositoryEdit>,
+    Body(change): Body<RepositoryChange>,
 ) -> Result<Response, Problem> {
-    let RepositoryEdit { allow_forks, show_diffs, required_checks_only, .. } = change;
+    let RepositoryChange { allow_forks, show_diffs, required_checks_only, .. } = change;
     let view = repositories::service::update(&deps, &ctx, id, seen.version, change).await?;
     let warnings = Written { allow_forks, show_diffs, required_checks_only }.warnings();
     etag::respond(&HeaderMap::new(), &warned(&view, warnings), Some(view.repository.version))

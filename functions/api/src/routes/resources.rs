@@ -44,7 +44,7 @@ struct SearchResources {
 
 /// Page of matching resources.
 #[derive(Serialize, utoipa::ToSchema)]
-// The released name and shape, which generated clients use.
+// Generated clients use this name and shape.
 #[schema(as = Page_ResourceView)]
 struct FoundResources {
     /// Items on this page.

@@ -42,7 +42,6 @@ pub(super) async fn send(
     deps: &Deps,
     id: Uuid,
     letter: &Letter,
-    oauth: Option<&SmtpOAuth>,
     reached: &mut Vec<String>,
 ) -> Result<(), NotSent> {
     let own_name = Url::parse(&deps.public_url).ok().and_then(|url| url.domain().map(str::to_owned));
@@ -52,7 +51,7 @@ pub(super) async fn send(
         || is_listed(&letter.host, &std::env::var(PLAIN_RELAYS).unwrap_or_default());
     let encryption = required_encryption(letter.encryption, &addresses, is_exempt);
     let hello = own_name.map_or_else(ClientId::default, ClientId::Domain);
-    let login = login(deps, letter, oauth).await?;
+    let login = login(deps, letter).await?;
     let session = async {
         let session = connect(letter, login.as_ref(), encryption, &addresses, &hello).await?;
         deliver(session, &letter.host, &mail, reached).await
@@ -63,8 +62,8 @@ pub(super) async fn send(
     }
 }
 
-async fn login(deps: &Deps, letter: &Letter, oauth: Option<&SmtpOAuth>) -> Result<Option<Login>, NotSent> {
-    let Some(SmtpOAuth { mailbox, tenant_id, client_id, client_secret }) = oauth else {
+async fn login(deps: &Deps, letter: &Letter) -> Result<Option<Login>, NotSent> {
+    let Some(SmtpOAuth { mailbox, tenant_id, client_id, client_secret }) = &letter.oauth else {
         return Ok(letter.login.as_ref().map(|(user, password)| Login {
             mechanisms: &[Mechanism::Plain, Mechanism::Login],
             credentials: Credentials::new(user.clone(), password.expose().to_owned()),

@@ -6,7 +6,7 @@ mod posts;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::delivery::notifications::tasks::{Destination, Outgoing, open_outgoing};
+use plumbline_core::delivery::notifications::tasks::{Delivery, Destination, open};
 use plumbline_core::delivery::notifications::wait_after;
 use plumbline_core::platform::adapters::web::WebError;
 use plumbline_core::platform::config::ChannelTest;
@@ -42,13 +42,13 @@ impl From<WebError> for NotSent {
 
 /// Tells one channel what became of a run. A channel that is set up no more is no failure.
 pub(crate) async fn notify(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    let outgoing = match open_outgoing(deps, task).await? {
-        Ok(outgoing) => outgoing,
+    let delivery = match open(deps, task).await? {
+        Ok(delivery) => delivery,
         Err(why) => return Ok(json!({ "sent": false, "detail": why })),
     };
     let wait = |asked| wait_after(task.attempts, asked);
     let mut reached: Vec<String> = serde_json::from_value(task.payload[REACHED].clone()).unwrap_or_default();
-    let sent = send(deps, &outgoing, &mut reached).await;
+    let sent = send(deps, &delivery, &mut reached).await;
     if sent.is_err() && !reached.is_empty() {
         record_progress(&deps.db, task.lease, &json!({ REACHED: reached })).await?;
     }
@@ -62,33 +62,30 @@ pub(crate) async fn notify(deps: &Deps, task: &ClaimedTask) -> Result<Value, Fai
 
 /// A [`ChannelTest`]: sends a message, once.
 pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    let detail = match open_outgoing(deps, task).await? {
-        Ok(outgoing) => try_out(deps, &outgoing).await.err(),
+    let detail = match open(deps, task).await? {
+        Ok(delivery) => try_out(deps, &delivery).await.err(),
         Err(why) => Some(why),
     };
     Ok(json!(ChannelTest { ok: detail.is_none(), detail }))
 }
 
 /// Sends once; whatever goes wrong is the answer.
-pub(crate) async fn try_out(deps: &Deps, outgoing: &Outgoing) -> Result<(), String> {
+pub(crate) async fn try_out(deps: &Deps, delivery: &Delivery) -> Result<(), String> {
     let (NotSent::Later(why) | NotSent::After(why, _) | NotSent::Refused(why)) =
-        match send(deps, outgoing, &mut Vec::new()).await {
+        match send(deps, delivery, &mut Vec::new()).await {
             Ok(()) => return Ok(()),
             Err(not_sent) => not_sent,
         };
     Err(why)
 }
 
-async fn send(deps: &Deps, outgoing: &Outgoing, reached: &mut Vec<String>) -> Result<(), NotSent> {
-    let Outgoing { delivery, smtp_oauth } = outgoing;
+async fn send(deps: &Deps, delivery: &Delivery, reached: &mut Vec<String>) -> Result<(), NotSent> {
     match &delivery.to {
         Destination::SlackBot { token, body } => posts::slack(deps, token, body).await,
         Destination::Hook { url, body } => posts::hook(deps, url, body).await,
         Destination::Webhook { url, secret, body } => {
             posts::webhook(deps, delivery.id, url, secret.as_ref(), body).await
         }
-        Destination::Mail(letter) => {
-            mail::send(deps, delivery.id, letter, smtp_oauth.as_ref(), reached).await
-        }
+        Destination::Mail(letter) => mail::send(deps, delivery.id, letter, reached).await,
     }
 }

@@ -209,7 +209,7 @@ fn survives(action: &Action, map: impl Fn(String) -> String) -> bool {
     map(command.clone()) == command
 }
 
-/// The released `warnings` field that has these notices as text.
+/// The `warnings` field that has these notices as text.
 pub fn texts(notices: &[Notice]) -> Vec<String> {
     notices.iter().map(|notice| notice.summary.clone()).collect()
 }

@@ -1,7 +1,7 @@
 //! Whether another workspace of the business unit has the state that a user is about to make current.
 //!
 //! States that were copied from one template share a lineage, so their resources decide. Writes through the state protocol are not
-//! checked: released clients copy a state with them, to move or split it.
+//! checked: clients copy a state with them, to move or split it.
 
 use super::bodies::{BodyAt, stream};
 use crate::Deps;
@@ -32,7 +32,7 @@ impl Compared {
         Self::read(deps, workspace_id, new, false).await
     }
 
-    /// For a rollback or a promotion. These were released without the check, so only a proven conflict counts.
+    /// For a rollback or a promotion. Only a proven conflict counts.
     pub(super) async fn for_write(
         deps: &Deps,
         workspace_id: WorkspaceId,

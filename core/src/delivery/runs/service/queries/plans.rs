@@ -37,7 +37,7 @@ pub struct PlanView {
     pub terraform_version: Option<String>,
 }
 
-/// Which changes of a plan.
+/// Which changes of a plan. A change must meet every condition.
 #[derive(Clone, Debug, Default)]
 pub struct ChangeFilter {
     /// Those of which this is the heaviest class.
@@ -46,31 +46,21 @@ pub struct ChangeFilter {
     pub action: Option<PlanAction>,
     /// Those of the resource with this address.
     pub address: Option<String>,
-}
-
-/// A [`ChangeFilter`] with further conditions. A change must meet all of them.
-#[derive(Clone, Debug, Default)]
-pub struct ChangeSearch {
-    /// Risk, action and exact address.
-    pub filter: ChangeFilter,
     /// Those of this kind.
     pub kind: Option<ChangeKind>,
     /// Those whose address contains this text, in any letter case.
     pub text: Option<String>,
 }
 
-impl ChangeSearch {
+impl ChangeFilter {
     /// Whether every change must be read to count the matches. The index locates and counts those of one risk class.
     fn scans(&self) -> bool {
-        self.filter.action.is_some()
-            || self.filter.address.is_some()
-            || self.kind.is_some()
-            || self.text.is_some()
+        self.action.is_some() || self.address.is_some() || self.kind.is_some() || self.text.is_some()
     }
 
     fn takes(&self, change: &Heading) -> bool {
-        self.filter.action.is_none_or(|action| change.action == action)
-            && self.filter.address.as_ref().is_none_or(|address| change.address == *address)
+        self.action.is_none_or(|action| change.action == action)
+            && self.address.as_ref().is_none_or(|address| change.address == *address)
             && self.kind.is_none_or(|kind| change.kind == kind)
             && self
                 .text
@@ -118,7 +108,7 @@ pub async fn search(
     deps: &Deps,
     ctx: &Ctx,
     id: RunId,
-    wanted: &ChangeSearch,
+    wanted: &ChangeFilter,
     (cursor, limit): (Option<usize>, Option<usize>),
 ) -> Result<PlanChanges, RunError> {
     let (run, views) = find(deps, ctx, id).await?;
@@ -190,11 +180,11 @@ impl Views {
     async fn search(
         &self,
         deps: &Deps,
-        wanted: &ChangeSearch,
+        wanted: &ChangeFilter,
         cursor: usize,
         limit: usize,
     ) -> Result<PlanChanges, RunError> {
-        let (risk, scans) = (wanted.filter.risk, wanted.scans());
+        let (risk, scans) = (wanted.risk, wanted.scans());
         // The one change beyond the limit is where the next page starts.
         let (mut from, at_a_time) = (cursor, if scans { SEARCHED } else { limit + 1 });
         let (mut items, mut next, mut matches, mut page_bytes) = (Vec::<PlanChange>::new(), None, 0, 0);
