@@ -9,6 +9,7 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use plumbline_core::Deps;
+use plumbline_core::delivery::approval_rules::NewApprovalRule;
 use plumbline_core::delivery::runs::notices::RunNotices;
 use plumbline_core::targets::discovery::{Declarations, DiscoveryOutcome, ImportOutcome};
 use utoipa::OpenApi as _;
@@ -108,6 +109,7 @@ fn complete(document: &mut OpenApi) {
     for fields in own.chain([RunNotices::schema()]) {
         add_fields(components, "Run", fields, Some("Only in `GET /runs/{id}`."));
     }
+    require_fields(components, "ApprovalRule", NewApprovalRule::schema(), &["early_votes", "other_hours"]);
     add_fields(components, "Items_GateReport", RunFindings::schema(), None);
     for name in notices::SCHEMAS {
         add_fields(components, name, WriteNotices::schema(), None);
@@ -125,6 +127,18 @@ fn complete(document: &mut OpenApi) {
             complete_operation(operation, components);
         }
     }
+}
+
+/// Declares that a response always has some fields of a `part` that requests can omit.
+fn require_fields(components: &mut Components, name: &str, part: RefOr<Schema>, fields: &[&str]) {
+    let (Some(RefOr::T(Schema::AllOf(schema))), RefOr::T(Schema::Object(mut part))) =
+        (components.schemas.get_mut(name), part)
+    else {
+        unreachable!("{name} has the part as a flattened struct")
+    };
+    part.properties.retain(|field, _| fields.contains(&field.as_str()));
+    (part.required, part.description) = (part.properties.keys().cloned().collect(), None);
+    schema.items.push(RefOr::T(Schema::Object(part)));
 }
 
 /// Adds optional fields to a schema without changing its name, which generated clients know.

@@ -24,9 +24,7 @@ impl Demands {
 
     /// `votes` are those of users who can still approve, here and below.
     pub(super) fn states(&self, votes: &[Vote]) -> Vec<RuleState> {
-        self.views()
-            .map(|view| view.described(rules::standing_with(&view.rule, votes, &self.authors)))
-            .collect()
+        self.views().map(|view| view.described(rules::standing(&view.rule, votes, &self.authors))).collect()
     }
 
     pub(super) fn are_met(&self, votes: &[Vote]) -> bool {
@@ -47,7 +45,7 @@ impl Demands {
                 &view.rule,
                 who,
                 author,
-                (!view.early_votes).then_some((&view.hours(), *now)),
+                (!view.rule.asked.early_votes).then_some((&view.hours(), *now)),
                 !is_admitted,
             ),
         })

@@ -25,7 +25,5 @@ pub(crate) mod windows;
 
 pub use hours::{Hours, OtherHours, TimedRule};
 pub use model::{ApprovalRule, NewApprovalRule, RuleState, Vote, Weekday, Window};
-#[expect(deprecated, reason = "a released path")]
-pub use rules::standing;
-pub use rules::{Moment, applies, turned_away};
-pub use view::{ApprovalRuleChange, ApprovalRuleView, RuleStanding, Settings};
+pub use rules::{Moment, applies};
+pub use view::{ApprovalRuleChange, ApprovalRuleView, RuleStanding};

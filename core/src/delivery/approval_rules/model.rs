@@ -4,9 +4,11 @@ use chrono::{DateTime, Utc};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::OtherHours;
 use crate::formats::ids::{ApprovalRuleId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::text::{find_time_zone, words};
+use crate::platform::selectors::Selector;
 
 words! {
     /// A day of the week.
@@ -116,6 +118,16 @@ pub struct NewApprovalRule {
     /// Time window in which approvals are accepted and applies begin. Default: any time.
     #[serde(default)]
     pub window: Option<Window>,
+    /// Limits the rule to the matching workspaces, in addition to `workspace_id` and `environment`. Unlike in a grant, a
+    /// guessed environment matches, and so does any name that a pull request's author could have chosen.
+    #[serde(default)]
+    pub selector: Option<Selector>,
+    /// Whether users can approve outside `window`. The apply then waits for it.
+    #[serde(default)]
+    pub early_votes: bool,
+    /// Further hours in which `window` is open, such as shorter hours on Friday.
+    #[serde(default)]
+    pub other_hours: Vec<OtherHours>,
 }
 
 fn one() -> i16 {

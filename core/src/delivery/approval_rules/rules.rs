@@ -1,6 +1,5 @@
 //! Decisions about approvals.
 
-use super::view::Settings;
 use super::{ApprovalRule, Hours, NewApprovalRule, RuleState, Vote, Weekday, Window};
 use crate::formats::ids::UserId;
 use crate::formats::plans::RiskClass;
@@ -27,17 +26,8 @@ pub fn applies(rule: &ApprovalRule, risk: RiskClass) -> bool {
     risk >= rule.asked.risk_min
 }
 
-/// Why somebody's approval cannot count for a rule now; `None` if it does.
-pub fn turned_away(
-    rule: &ApprovalRule,
-    who: Option<UserId>,
-    author: Option<UserId>,
-    now: Moment,
-) -> Option<String> {
-    refusal(rule, who, author, Some((&Hours::new(rule.asked.window.as_ref(), &[]), now)), true)
-}
-
-/// [`turned_away`], which checks the rule's list of approvers only with `checks_list`, and its window only with `window`.
+/// Why a user's approval cannot count for a rule now. Checks the rule's list of approvers only with `checks_list`, and its
+/// window only with `window`.
 pub(super) fn refusal(
     rule: &ApprovalRule,
     who: Option<UserId>,
@@ -69,14 +59,8 @@ pub(super) fn counts(rule: &ApprovalRule, user: UserId, authors: &[Option<UserId
     lists(rule, user) && !(rule.asked.not_author && authors.contains(&Some(user)))
 }
 
-/// Where a run stands with a rule that fits it.
-#[deprecated(note = "it supports only one author; use `service::standing`")]
-pub fn standing(rule: &ApprovalRule, votes: &[Vote], author: Option<UserId>) -> RuleState {
-    standing_with(rule, votes, &Vec::from_iter(author.map(Some)))
-}
-
-/// [`standing`] for any number of authors. Any approver might be an unknown author, so `not_author` then needs one more.
-pub(super) fn standing_with(rule: &ApprovalRule, votes: &[Vote], authors: &[Option<UserId>]) -> RuleState {
+/// A run's progress with a rule that applies to it. Any approver might be an unknown author, so `not_author` then needs one more.
+pub(super) fn standing(rule: &ApprovalRule, votes: &[Vote], authors: &[Option<UserId>]) -> RuleState {
     let asked = &rule.asked;
     let counted = votes.iter().filter(|vote| counts(rule, vote.user_id, authors)).count();
     let counted = i16::try_from(counted).unwrap_or(i16::MAX);
@@ -129,23 +113,6 @@ pub(super) fn minute_of(text: &str) -> Option<u16> {
     Some(number(hours, 24)? * 60 + number(minutes, 60)?)
 }
 
-impl Settings {
-    /// The first invalid field, and why.
-    pub(super) fn check(&self, has_teams: bool) -> Result<(), (&'static str, String)> {
-        self.rule.check(has_teams)?;
-        Hours::check(self.rule.window.as_ref(), &self.other_hours)?;
-        if self.early_votes && self.rule.window.is_none() {
-            return Err(("early_votes", "requires a time window".into()));
-        }
-        let Some(selector) = &self.selector else { return Ok(()) };
-        if self.rule.environment.is_some() && !selector.environments.is_empty() {
-            let reason = "cannot be combined with selector.environments; set one of them to null";
-            return Err(("environment", reason.into()));
-        }
-        selector.check().map_err(|invalid| (invalid.field, invalid.reason))
-    }
-}
-
 impl NewApprovalRule {
     /// The first field that cannot be, and why.
     pub(super) fn check(&self, has_teams: bool) -> Result<(), (&'static str, String)> {
@@ -166,7 +133,18 @@ impl NewApprovalRule {
         if !has_teams && named > 0 && named < usize::try_from(self.approvers_min).unwrap_or(0) {
             return invalid("approvers", "must list at least as many users as approvers_min");
         }
-        let Some(window) = &self.window else { return Ok(()) };
-        window.check()
+        self.window.as_ref().map_or(Ok(()), Window::check)?;
+        Hours::check(self.window.as_ref(), &self.other_hours)?;
+        if self.early_votes && self.window.is_none() {
+            return invalid("early_votes", "requires a time window");
+        }
+        let Some(selector) = &self.selector else { return Ok(()) };
+        if self.environment.is_some() && !selector.environments.is_empty() {
+            return invalid(
+                "environment",
+                "cannot be combined with selector.environments; set one of them to null",
+            );
+        }
+        selector.check().map_err(|invalid| (invalid.field, invalid.reason))
     }
 }

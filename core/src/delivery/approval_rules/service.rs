@@ -7,14 +7,13 @@ use serde_json::{Value, json};
 
 use super::approvers::Approvers;
 pub(crate) use super::store::copy_votes;
-use super::view::Settings;
 pub use super::votes::{Approved, standing, vote};
 pub(crate) use super::votes::{
     Tally, find_objection, past_tally, start_if_still_met, tally, valid_votes, vote_in_advance,
 };
 pub(crate) use super::waiting::{WaitingPlan, waiting_for};
 use super::windows::Matching;
-use super::{ApprovalRule, ApprovalRuleChange, ApprovalRuleView, NewApprovalRule, TimedRule, store};
+use super::{ApprovalRuleChange, ApprovalRuleView, NewApprovalRule, TimedRule, store};
 use crate::Deps;
 use crate::delivery::gates::GateError;
 use crate::delivery::runs::service::followers;
@@ -43,24 +42,16 @@ pub struct VersionMismatch {
     pub actual: i32,
 }
 
-/// Creates a rule in the caller's transaction. It applies to every approval from now on.
+/// Creates a rule in the caller's transaction. It applies to every approval from now on. `confirm_windows` saves it
+/// even if its window never overlaps with that of another rule.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     new: &NewApprovalRule,
-) -> Result<ApprovalRule, GateError> {
-    Ok(create_view(tx, deps, ctx, &new.clone().into(), &[]).await?.rule)
-}
-
-/// [`create`] for a rule that may have a selector and name teams.
-#[plumbline_macros::boxed]
-pub async fn create_view(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    new: &Settings,
     teams: &[String],
+    confirm_windows: bool,
 ) -> Result<ApprovalRuleView, GateError> {
     ctx.require(Permission::AdministerGates)?;
     let unit = ctx.unit()?;
@@ -75,7 +66,7 @@ pub async fn create_view(
     let id = deps.ids.mint();
     store::insert(tx, id, unit, ctx.actor.user_id(), new, &teams).await.map_err(duplicate)?;
     let (_, made) = read(tx, Some(unit), id).await?;
-    if !new.confirm_windows {
+    if !confirm_windows {
         require_overlap(tx, ctx, unit, &made).await?;
     }
     record(tx, deps, ctx, unit, &made, Action::ApprovalRuleCreate, settings(&made)).await?;
@@ -103,11 +94,11 @@ pub async fn update(
     let teams = validate(&tx, unit, &edited, change.teams.as_ref().unwrap_or(&before.teams)).await?;
     store::update(&tx, id, unit, &edited, &teams).await.map_err(duplicate)?;
     let (_, after) = read(&tx, Some(unit), id).await?;
-    if !edited.confirm_windows && (after.hours() != before.hours() || after.restriction != before.restriction)
+    if !change.confirm_windows && (after.hours() != before.hours() || after.restriction != before.restriction)
     {
         require_overlap(&tx, ctx, unit, &after).await?;
     }
-    let details = json!({ "name": edited.rule.name, "before": settings(&before), "after": settings(&after) });
+    let details = json!({ "name": edited.name, "before": settings(&before), "after": settings(&after) });
     record(&tx, deps, ctx, unit, &after, Action::ApprovalRuleUpdate, details).await?;
     tx.commit().await?;
     Ok(Ok(after))
@@ -134,18 +125,9 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: ApprovalRuleId) -> Result<ApprovalR
     Ok(shown_to(ctx, read(&conn, ctx.scope.unit(), id).await?.1))
 }
 
-/// Rules, newest first. The `approvers` of a rule include the members of its teams.
-pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<ApprovalRule>, GateError> {
-    Ok(list_views(deps, ctx, page).await?.map(|view| view.rule))
-}
-
-/// [`list`] with each rule's teams, and whether it can be met.
+/// Rules, newest first, each with its teams and whether it can be met.
 #[plumbline_macros::boxed]
-pub async fn list_views(
-    deps: &Deps,
-    ctx: &Ctx,
-    page: PageRequest,
-) -> Result<Page<ApprovalRuleView>, GateError> {
+pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<ApprovalRuleView>, GateError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let (mut units, mut views) = (HashMap::new(), Vec::new());
@@ -161,8 +143,9 @@ pub async fn list_views(
     if let Some(own) = ctx.workspaces() {
         // A selector can name other workspaces, so a workspace-scoped API key sees only those that concern it.
         let own = selectors::store::candidates(&conn, own).await?;
-        page.items
-            .retain(|view| view.selector.is_none() || own.iter().any(|one| view.restriction.covers(one)));
+        page.items.retain(|view| {
+            view.rule.asked.selector.is_none() || own.iter().any(|one| view.restriction.covers(one))
+        });
     }
     Ok(page)
 }
@@ -252,10 +235,10 @@ async fn lock(
 async fn validate(
     tx: &Tx<'_>,
     unit: BusinessUnitId,
-    settings @ Settings { rule, .. }: &Settings,
+    rule: &NewApprovalRule,
     teams: &[String],
 ) -> Result<Vec<TeamId>, GateError> {
-    settings.check(!teams.is_empty()).map_err(|(field, reason)| GateError::Invalid { field, reason })?;
+    rule.check(!teams.is_empty()).map_err(|(field, reason)| GateError::Invalid { field, reason })?;
     if let Some(workspace_id) = rule.workspace_id {
         let found = workspaces::service::find(tx, Scope::One(unit), workspace_id).await?;
         found.ok_or(GateError::NotFound("workspace"))?;
@@ -315,6 +298,9 @@ fn duplicate(error: DbError) -> GateError {
 fn settings(view: &ApprovalRuleView) -> Value {
     let mut settings = json!(view.settings());
     settings["teams"] = json!(view.teams);
+    if let Some(fields) = settings.as_object_mut().filter(|_| view.rule.asked.other_hours.is_empty()) {
+        fields.remove("other_hours");
+    }
     settings
 }
 

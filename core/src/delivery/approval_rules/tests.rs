@@ -4,7 +4,7 @@ use chrono::DateTime;
 use uuid::Uuid;
 
 use super::demands::Demands;
-use super::rules::standing_with;
+use super::rules::standing;
 use super::*;
 use crate::formats::ids::UserId;
 use crate::formats::plans::RiskClass;
@@ -30,7 +30,19 @@ fn two_people() -> NewApprovalRule {
         not_author: true,
         approvers: Vec::new(),
         window: None,
+        selector: None,
+        early_votes: false,
+        other_hours: Vec::new(),
     }
+}
+
+fn turned_away(
+    rule: &ApprovalRule,
+    who: Option<UserId>,
+    author: Option<UserId>,
+    now: Moment,
+) -> Option<String> {
+    rules::refusal(rule, who, author, Some((&Hours::new(rule.asked.window.as_ref(), &[]), now)), true)
 }
 
 fn votes(of: &[u128]) -> Vec<Vote> {
@@ -55,9 +67,9 @@ fn the_author_is_turned_away_and_never_counted() {
     let rule = rule(two_people());
     assert!(turned_away(&rule, Some(user(1)), Some(user(1)), NOON).unwrap().contains("your own run"));
     assert_eq!(turned_away(&rule, Some(user(2)), Some(user(1)), NOON), None);
-    let state = standing_with(&rule, &votes(&[1, 2]), &[Some(user(1))]);
+    let state = standing(&rule, &votes(&[1, 2]), &[Some(user(1))]);
     assert_eq!((state.counted, state.missing.as_deref()), (1, Some("1 more approval required")));
-    assert_eq!(standing_with(&rule, &votes(&[2, 3]), &[Some(user(1))]).missing, None);
+    assert_eq!(standing(&rule, &votes(&[2, 3]), &[Some(user(1))]).missing, None);
 }
 
 #[test]
@@ -65,7 +77,7 @@ fn nobody_counts_who_is_not_named_or_not_a_person() {
     let rule = rule(NewApprovalRule { approvers: vec![user(7), user(8)], ..two_people() });
     assert!(turned_away(&rule, Some(user(2)), None, NOON).unwrap().contains("not a listed approver"));
     assert!(turned_away(&rule, None, None, NOON).unwrap().contains("has no owner"));
-    assert_eq!(standing_with(&rule, &votes(&[2, 3, 7]), &[]).counted, 1);
+    assert_eq!(standing(&rule, &votes(&[2, 3, 7]), &[]).counted, 1);
 }
 
 #[test]
@@ -121,7 +133,7 @@ fn view(name: &str, users: &[u128], members: Option<&[u128]>) -> ApprovalRuleVie
         ..two_people()
     };
     let teams = Vec::from_iter(members.map(|_| name.to_owned()));
-    ApprovalRuleView::new(rule(asked), None, teams, &ids(members.unwrap_or_default()), 1)
+    ApprovalRuleView::new(rule(asked), teams, &ids(members.unwrap_or_default()), 1)
 }
 
 fn demands(views: Vec<ApprovalRuleView>) -> Demands {

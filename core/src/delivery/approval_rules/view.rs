@@ -26,13 +26,7 @@ pub struct ApprovalRuleView {
     /// The rule.
     #[serde(flatten)]
     pub rule: ApprovalRule,
-    /// Limits the rule to the matching workspaces, in addition to `workspace_id` and `environment`. Null for no such limit.
-    pub selector: Option<Selector>,
-    /// Whether users can approve outside `window`. The apply then waits for it.
-    pub early_votes: bool,
-    /// Further hours in which `window` is open, such as shorter hours on Friday.
-    pub other_hours: Vec<OtherHours>,
-    /// The three limits together.
+    /// Its `workspace_id`, `environment` and `selector` together.
     #[serde(skip)]
     pub(super) restriction: Restriction,
     /// Names of the teams whose members can approve.
@@ -50,42 +44,14 @@ pub struct ApprovalRuleView {
     pub mismatch: Option<String>,
 }
 
-/// The settings of a rule, except for its teams.
-#[derive(Serialize)]
-pub struct Settings {
-    /// The released fields.
-    #[serde(flatten)]
-    pub rule: NewApprovalRule,
-    /// As in [`ApprovalRuleView`].
-    pub selector: Option<Selector>,
-    /// As in [`ApprovalRuleView`].
-    pub early_votes: bool,
-    /// As in [`ApprovalRuleView`].
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub other_hours: Vec<OtherHours>,
-    /// Whether to save them even if the window never overlaps with that of another rule.
-    #[serde(skip)]
-    pub confirm_windows: bool,
-}
-
-impl From<NewApprovalRule> for Settings {
-    fn from(rule: NewApprovalRule) -> Self {
-        // The released function that takes this type cannot confirm.
-        Self { rule, selector: None, early_votes: false, other_hours: Vec::new(), confirm_windows: true }
-    }
-}
-
 impl ApprovalRuleView {
     /// `rule` lists only the users whom it names; `members` are those of `teams`.
-    pub(super) fn new(
-        mut rule: ApprovalRule,
-        selector: Option<Selector>,
-        teams: Vec<String>,
-        members: &[UserId],
-        version: i32,
-    ) -> Self {
-        let restriction =
-            Restriction::new(rule.asked.workspace_id, rule.asked.environment.clone(), selector.clone());
+    pub(super) fn new(mut rule: ApprovalRule, teams: Vec<String>, members: &[UserId], version: i32) -> Self {
+        let restriction = Restriction::new(
+            rule.asked.workspace_id,
+            rule.asked.environment.clone(),
+            rule.asked.selector.clone(),
+        );
         let approvers = &mut rule.asked.approvers;
         approvers.retain(|user| teams.is_empty() || *user != NOBODY);
         let users = approvers.clone();
@@ -95,9 +61,6 @@ impl ApprovalRuleView {
         }
         Self {
             rule,
-            selector,
-            early_votes: false,
-            other_hours: Vec::new(),
             restriction,
             teams,
             users,
@@ -141,19 +104,12 @@ impl ApprovalRuleView {
     }
 
     /// The settings as they were saved, without the teams' members.
-    pub(super) fn settings(&self) -> Settings {
-        let rule = NewApprovalRule { approvers: self.users.clone(), ..self.rule.asked.clone() };
-        Settings {
-            rule,
-            selector: self.selector.clone(),
-            early_votes: self.early_votes,
-            other_hours: self.other_hours.clone(),
-            confirm_windows: false,
-        }
+    pub(super) fn settings(&self) -> NewApprovalRule {
+        NewApprovalRule { approvers: self.users.clone(), ..self.rule.asked.clone() }
     }
 
     pub(super) fn hours(&self) -> Hours {
-        Hours::new(self.rule.asked.window.as_ref(), &self.other_hours)
+        Hours::new(self.rule.asked.window.as_ref(), &self.rule.asked.other_hours)
     }
 
     /// Such as `team dba or sre`. `None` if the rule names no team.
@@ -213,11 +169,9 @@ pub struct ApprovalRuleChange {
 
 impl ApprovalRuleChange {
     /// The settings after the edit, except for the teams. They are not yet validated.
-    pub(super) fn over(
-        &self,
-        Settings { rule: now, selector, early_votes, other_hours, .. }: Settings,
-    ) -> Settings {
-        let rule = NewApprovalRule {
+    pub(super) fn over(&self, now: NewApprovalRule) -> NewApprovalRule {
+        let window = self.window.clone().unwrap_or(now.window);
+        NewApprovalRule {
             name: self.name.clone().unwrap_or(now.name),
             workspace_id: self.workspace_id.unwrap_or(now.workspace_id),
             environment: self.environment.clone().unwrap_or(now.environment),
@@ -225,13 +179,15 @@ impl ApprovalRuleChange {
             approvers_min: self.approvers_min.unwrap_or(now.approvers_min),
             not_author: self.not_author.unwrap_or(now.not_author),
             approvers: self.users.clone().unwrap_or(now.approvers),
-            window: self.window.clone().unwrap_or(now.window),
-        };
-        let early_votes = self.early_votes.unwrap_or(early_votes && rule.window.is_some());
-        let other_hours =
-            self.other_hours.clone().or(rule.window.as_ref().map(|_| other_hours)).unwrap_or_default();
-        let selector = self.selector.clone().unwrap_or(selector);
-        Settings { rule, selector, early_votes, other_hours, confirm_windows: self.confirm_windows }
+            selector: self.selector.clone().unwrap_or(now.selector),
+            early_votes: self.early_votes.unwrap_or(now.early_votes && window.is_some()),
+            other_hours: self
+                .other_hours
+                .clone()
+                .or(window.is_some().then_some(now.other_hours))
+                .unwrap_or_default(),
+            window,
+        }
     }
 }
 

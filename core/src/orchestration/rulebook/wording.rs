@@ -84,8 +84,8 @@ pub(super) fn approvers(view: &ApprovalRuleView, names: &HashMap<UserId, String>
 
 pub(super) fn window(view: &ApprovalRuleView) -> Option<String> {
     let rule = &view.rule.asked;
-    let hours = Hours::new(Some(rule.window.as_ref()?), &view.other_hours);
-    let verbs = if view.early_votes { "applied" } else { "approved and applied" };
+    let hours = Hours::new(Some(rule.window.as_ref()?), &rule.other_hours);
+    let verbs = if rule.early_votes { "applied" } else { "approved and applied" };
     Some(format!("{} is {verbs} only {hours}.", changes_from(rule.risk_min)))
 }
 

@@ -5,14 +5,11 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::approval_rules::{
-    self, ApprovalRuleChange, ApprovalRuleView, NewApprovalRule, OtherHours, Settings,
-};
+use plumbline_core::delivery::approval_rules::{self, ApprovalRuleChange, ApprovalRuleView, NewApprovalRule};
 use plumbline_core::delivery::runs::views::{self, ApprovalStatus};
 use plumbline_core::formats::ids::{ApprovalRuleId, RunId, UserId};
 use plumbline_core::formats::text::similar_name;
 use plumbline_core::platform::page::Page;
-use plumbline_core::platform::selectors::Selector;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
@@ -42,16 +39,6 @@ pub(super) fn routes() -> Vec<Endpoint> {
 struct NewRule {
     #[serde(flatten)]
     rule: NewApprovalRule,
-    /// Limits the rule to the matching workspaces, in addition to `workspace_id` and `environment`. Unlike in a grant, a
-    /// guessed environment matches, and so does any name that a pull request's author could have chosen.
-    #[serde(default)]
-    selector: Option<Selector>,
-    /// Whether users can approve outside `window`. The apply then waits for it.
-    #[serde(default)]
-    early_votes: bool,
-    /// Further hours in which `window` is open, such as shorter hours on Friday.
-    #[serde(default)]
-    other_hours: Vec<OtherHours>,
     /// Save the rule even if its window never overlaps with that of another rule on some workspace.
     #[serde(default)]
     confirm_windows: bool,
@@ -72,7 +59,7 @@ async fn list_approval_rules(
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<ApprovalRuleView>>, Problem> {
-    Ok(Json(approval_rules::service::list_views(&deps, &ctx, query.page(&deps)).await?))
+    Ok(Json(approval_rules::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create an approval rule. It takes effect immediately, including for plans already awaiting approval.
@@ -83,17 +70,15 @@ async fn create_approval_rule(
     Caller(ctx): Caller,
     once: Once<Box<RawValue>>,
 ) -> Result<Response, Problem> {
-    let NewRule { rule, selector, early_votes, other_hours, confirm_windows, teams, .. } =
-        decode_rule(once.body().get().as_bytes())?;
-    let new = Settings { rule, selector, early_votes, other_hours, confirm_windows };
+    let NewRule { rule, confirm_windows, teams, .. } = decode_rule(once.body().get().as_bytes())?;
     once.answer(&deps, &ctx, async |tx, _| {
-        let made = approval_rules::service::create_view(tx, &deps, &ctx, &new, &teams).await?;
+        let made = approval_rules::service::create(tx, &deps, &ctx, &rule, &teams, confirm_windows).await?;
         Ok(Created::at(format!("/api/v1/approval-rules/{}", made.rule.id), made))
     })
     .await
 }
 
-/// The released schema allows unknown fields, so they are ignored. A misspelled setting is rejected, because its default
+/// The schema allows unknown fields, so they are ignored. A misspelled setting is rejected, because its default
 /// would silently weaken the rule.
 fn decode_rule(body: &[u8]) -> Result<NewRule, Problem> {
     // An error in a flattened field would not name the field.

@@ -18,7 +18,7 @@ use plumbline_core::targets::{git_credentials, pools};
 use serde_json::{Value, json};
 
 use super::checks::pick;
-use super::entry::{Entry, field_of, pairs, remove, selector, text};
+use super::entry::{Entry, field_of, pairs, remove, text};
 use super::kinds::{Kind, has};
 use super::plan::{Action, Plan, Step};
 use super::{names, warnings, writes};
@@ -246,18 +246,7 @@ fn dry_run<'a>(
             "policies" => _ = policies::service::create(tx, deps, ctx, decode(body)?).await?,
             "teams" => return Ok(json!(teams::service::create(tx, deps, ctx, &decode(body)?).await?)),
             "approval_rules" => {
-                let (selector, early_votes) =
-                    (selector(&entry.fields).ok(), entry.fields["early_votes"] == true);
-                let other_hours =
-                    serde_json::from_value(entry.fields["other_hours"].clone()).unwrap_or_default();
-                let new = approval_rules::Settings {
-                    rule: decode(body)?,
-                    selector,
-                    early_votes,
-                    other_hours,
-                    confirm_windows: true,
-                };
-                approval_rules::service::create_view(tx, deps, ctx, &new, &[]).await?;
+                _ = approval_rules::service::create(tx, deps, ctx, &decode(body)?, &[], true).await?
             }
             "auto_apply_rules" => {
                 return Ok(json!(auto_apply::service::create(tx, deps, ctx, &decode(body)?).await?));

@@ -10,7 +10,7 @@ pub(crate) use self::votes::copy_votes;
 pub(super) use self::votes::{
     Member, authors, ballots, end_savepoint, members, pull_requests_with_votes, savepoint, vote,
 };
-use super::view::{NOBODY, Settings};
+use super::view::NOBODY;
 use super::windows::{self, Matching};
 use super::{ApprovalRule, ApprovalRuleView, Hours, Moment, NewApprovalRule, OtherHours, Weekday, Window};
 use crate::formats::ids::{ApprovalRuleId, BusinessUnitId, TeamId, UserId};
@@ -52,7 +52,7 @@ pub(super) async fn insert(
     id: ApprovalRuleId,
     unit: BusinessUnitId,
     by: Option<UserId>,
-    rule: &Settings,
+    rule: &NewApprovalRule,
     teams: &[TeamId],
 ) -> Result<(), DbError> {
     write(query, INSERT, (id, unit), rule, teams, Some(by)).await
@@ -69,7 +69,7 @@ pub(super) async fn update(
     query: &impl Query,
     id: ApprovalRuleId,
     unit: BusinessUnitId,
-    rule: &Settings,
+    rule: &NewApprovalRule,
     teams: &[TeamId],
 ) -> Result<(), DbError> {
     write(query, UPDATE, (id, unit), rule, teams, None).await
@@ -83,7 +83,7 @@ async fn write(
     query: &impl Query,
     statement: &'static str,
     (id, unit): (ApprovalRuleId, BusinessUnitId),
-    Settings { rule, selector, early_votes, other_hours, .. }: &Settings,
+    rule: &NewApprovalRule,
     teams: &[TeamId],
     creator: Option<Option<UserId>>,
 ) -> Result<(), DbError> {
@@ -94,8 +94,8 @@ async fn write(
     let mut approvers = rule.approvers.clone();
     // See the comment on `approval_rule_teams` in its migration.
     approvers.extend((!teams.is_empty()).then_some(NOBODY));
-    let selector = selector.as_ref().map(|selector| serde_json::json!(selector));
-    let other_hours = serde_json::json!(other_hours);
+    let selector = rule.selector.as_ref().map(|selector| serde_json::json!(selector));
+    let other_hours = serde_json::json!(rule.other_hours);
     let mut params: Vec<&dyn Param> = vec![
         &id,
         &unit,
@@ -111,7 +111,7 @@ async fn write(
         &to,
         &zone,
         &selector,
-        early_votes,
+        &rule.early_votes,
         &other_hours,
     ];
     if let Some(creator) = &creator {
@@ -297,18 +297,15 @@ fn view(row: &Row) -> Result<ApprovalRuleView, DbError> {
             not_author,
             approvers: users("approvers"),
             window: window(row),
+            selector: row.try_get::<_, Option<Json<Selector>>>("selector")?.map(|Json(selector)| selector),
+            early_votes,
+            other_hours: other_hours(row)?,
             ..row
         }),
         created_by,
         created_at,
         ..row
     });
-    let selector = row.try_get::<_, Option<Json<Selector>>>("selector")?.map(|Json(selector)| selector);
-    let view = ApprovalRuleView::new(rule, selector, row.get("teams"), &users("members"), row.get("version"));
-    Ok(ApprovalRuleView {
-        workspace_name: row.get("workspace_name"),
-        early_votes: row.get("early_votes"),
-        other_hours: other_hours(row)?,
-        ..view
-    })
+    let view = ApprovalRuleView::new(rule, row.get("teams"), &users("members"), row.get("version"));
+    Ok(ApprovalRuleView { workspace_name: row.get("workspace_name"), ..view })
 }
