@@ -36,7 +36,7 @@ fn every_feature_is_one_folder_with_a_line_in_the_map_and_says_what_it_is() {
         .filter(|entry| entry.path().is_file())
         .map(|entry| entry.file_name().into_string().expect("UTF-8"))
         .collect();
-    assert_eq!(files, ["compat.rs", "lib.rs"].map(str::to_owned).into());
+    assert_eq!(files, ["lib.rs".to_owned()].into());
 }
 
 #[test]
