@@ -11,7 +11,7 @@ use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
 use plumbline_formats::text::truncate;
-use plumbline_state_proxy::{Away, Call, Pauses, Upstream, is_passing};
+use plumbline_state_proxy::{Away, Call, Pauses, Upstream, is_passing, refusals};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -182,7 +182,7 @@ impl Callback {
         self.backlog.settle().await?;
         let mut pauses = Pauses::up_to(RETRY_PAUSE_MAX);
         loop {
-            let cause = match make().send().await {
+            let cause = match Box::pin(refusals::send(make())).await {
                 Ok(response) if response.status().is_success() || response.status().is_redirection() => {
                     return Ok(Ok(response));
                 }
@@ -191,7 +191,7 @@ impl Callback {
                     let Refusal { status, slug, .. } = refusal(response).await;
                     format!("it returned {status} {slug}").trim_end().to_owned()
                 }
-                Err(error) => plumbline_http::root_cause(&error),
+                Err(cause) => cause,
             };
             if pauses.would_pass(self.deadline) {
                 return Err(StepError::Transient(format!("the control plane could not be reached: {cause}")));

@@ -29,7 +29,7 @@ fn server_url<'a>(deps: &'a Deps, request: &'a Request) -> &'a str {
     let is_host = |url: &str| url.split('/').nth(2) == header("host");
     match header(SERVER_URL_HEADER) {
         Some(url) => url,
-        // Older executors send no such header.
+        // A request without the header gets the URL of its host.
         None if is_host(&deps.public_url) && !is_host(deps.callback_url()) => &deps.public_url,
         None => deps.callback_url(),
     }

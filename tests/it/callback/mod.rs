@@ -4,6 +4,7 @@
 mod downloads;
 mod input;
 mod inventory;
+mod messages;
 mod reports;
 mod self_tests;
 mod values;

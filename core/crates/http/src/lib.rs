@@ -6,6 +6,7 @@
 pub mod aws;
 mod environment;
 mod lazy_roots;
+mod tunnels;
 
 use std::error::Error;
 use std::time::Duration;
@@ -16,6 +17,7 @@ use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
 pub use self::environment::{
     check_proxies, git_authorities, is_resolved_by_proxy, proxy_exceptions, proxy_for, proxy_passwords,
 };
+pub use self::tunnels::tunnel_refusal;
 
 /// The request header in which executors and agents name the URL at which they reach the server.
 pub const SERVER_URL_HEADER: &str = "plumbline-server-url";

@@ -18,6 +18,7 @@ mod memory_file;
 mod pauses;
 mod proxy;
 mod reading;
+pub mod refusals;
 mod sending;
 mod spools;
 pub mod transfers;

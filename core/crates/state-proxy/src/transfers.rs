@@ -8,6 +8,8 @@ use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use tokio::io::AsyncWriteExt as _;
 use tokio_util::io::ReaderStream;
 
+use crate::refusals;
+
 /// One transfer of a large body.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(900);
 const PIECE_BYTES: usize = 256 << 10;
@@ -45,10 +47,10 @@ async fn send(
 ) -> Result<Response, String> {
     let url = url::Url::parse(&to.url).ok();
     let host = url.as_ref().and_then(url::Url::host_str).unwrap_or("an invalid URL");
-    match request.send().await {
+    match refusals::send(request).await {
         Ok(response) if is_good(response.status()) => Ok(response),
-        Ok(response) => Err(format!("{host} returned {}", response.status())),
-        Err(error) => Err(format!("the request to {host} failed: {}", plumbline_http::root_cause(&error))),
+        Ok(response) => Err(format!("{host} returned {}", refusals::describe(response).await)),
+        Err(cause) => Err(format!("the request to {host} failed: {cause}")),
     }
 }
 

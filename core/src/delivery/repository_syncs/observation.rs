@@ -70,9 +70,6 @@ impl Branches {
 pub(super) struct ReadBranch {
     pub(super) seen: SeenBranch,
     pub(super) fingerprints: BTreeMap<WorkspaceId, Option<Sha256Digest>>,
-    /// The workspaces whose working directory a Terragrunt stack generates.
-    #[serde(default)]
-    pub(super) generated: Vec<WorkspaceId>,
     /// The workspaces whose Atlantis workflow has changed.
     #[serde(default)]
     pub(super) workflows: BTreeMap<WorkspaceId, Workflow>,
@@ -187,14 +184,11 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
         let specs = Vec::from_iter(members.iter().map(|one| one.spec.clone()));
         let links = Vec::from_iter(members.iter().map(|one| one.atlantis_project.as_ref()));
         match remote.examine_tip(name, specs, &links).await {
-            Ok(ExaminedTip { tip, generated, workflows }) => {
+            Ok(ExaminedTip { tip, workflows }) => {
                 let workflows = workflows.into_iter().map(|(at, one)| (members[at].id, one)).collect();
-                let generated = generated.into_iter().map(|at| members[at].id).collect();
                 let fingerprints = members.iter().map(|one| one.id).zip(tip.fingerprints).collect();
                 let seen = SeenBranch { commit: tip.commit_sha, settings };
-                branches
-                    .read
-                    .insert(name.to_owned(), ReadBranch { seen, fingerprints, generated, workflows });
+                branches.read.insert(name.to_owned(), ReadBranch { seen, fingerprints, workflows });
             }
             Err(error) => drop(branches.failed.insert(name.to_owned(), format!("branch {name:?}: {error}"))),
         }

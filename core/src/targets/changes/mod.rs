@@ -55,8 +55,6 @@ pub struct Tip {
 /// A [`Tip`], and what it says about the specs, by their positions.
 pub(crate) struct ExaminedTip {
     pub(crate) tip: Tip,
-    /// Those whose working directory a Terragrunt stack generates.
-    pub(crate) generated: Vec<usize>,
     pub(crate) workflows: Vec<(usize, Workflow)>,
 }
 
@@ -120,7 +118,7 @@ impl Remote<'_> {
         let workflows = workflows::follow(&clone, &tree, &mut specs, links).await?;
         let inputs = resolve(&clone, &tree, &specs, &mut Contents::default()).await?;
         let tip = Tip { commit_sha: clone.commit_sha.clone(), fingerprints: inputs.fingerprints() };
-        Ok(ExaminedTip { tip, generated: inputs.generated().to_vec(), workflows })
+        Ok(ExaminedTip { tip, workflows })
     }
 
     /// Matches the paths that changed between the merge base and `head_sha` against the inputs of each workspace.

@@ -26,7 +26,7 @@ const PIDS_MAX: u32 = 8192;
 const CAPABILITIES: [&str; 7] = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "SETGID", "SETPCAP", "SETUID"];
 /// Exists from the start of an apply until its executor ends with all state saved.
 pub(super) const SPOOL: &str = "/work/unsaved-state";
-/// Executors up to 0.3.0 leave unsaved state elsewhere in the volume.
+/// How long the container of a failed executor stays.
 const FAILED_RETENTION: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// What all executor containers of an installation share. No `Debug`: the environment may hold secrets.

@@ -70,5 +70,5 @@ pub use upstreams::{
     AdoptedOutput, AdoptedOutputs, AdoptedUpstream, AdoptedUpstreams, ReaderBackends, UpstreamLocations,
 };
 
-/// The protocol's version. Raise it with any change of a message or route, unless a release does not have it yet.
+/// The protocol's version. Raise it with any change of a message or route.
 pub const VERSION: u32 = 2;
