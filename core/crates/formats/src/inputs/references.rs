@@ -69,8 +69,6 @@ pub(super) struct Facts {
     pub files: Vec<(String, usize)>,
     /// The real path of a workspace's working directory, if it exists.
     pub directory: Option<String>,
-    /// Whether a Terragrunt stack generates that directory.
-    pub is_generated: bool,
     /// What its stack file declares. Only a survey records it.
     pub stack: Option<Box<Stack>>,
     pub has_release: bool,
@@ -167,10 +165,9 @@ impl<'a, 'c> References<'a, 'c> {
                     self.add_version_file(&directory, name);
                 }
                 self.add_shared_versions(&directory);
-                self.facts.is_generated = origin != Origin::Committed;
-                self.facts.is_unit =
-                    self.facts.is_generated || self.tree.contains(&join(&directory, UNIT_FILE));
-                if self.facts.is_generated {
+                let is_generated = origin != Origin::Committed;
+                self.facts.is_unit = is_generated || self.tree.contains(&join(&directory, UNIT_FILE));
+                if is_generated {
                     self.nodes.push(Node::GeneratedUnit(directory.clone()));
                 } else if self.facts.is_unit {
                     self.nodes.push(Node::Unit(directory.clone()));

@@ -15,7 +15,6 @@ pub struct Inputs<'a> {
     /// Sorted and disjoint; `None` where the working directory does not exist.
     workspaces: Vec<Option<Ranges>>,
     directories: Vec<String>,
-    generated: Vec<usize>,
     declaring: Vec<bool>,
 }
 
@@ -24,14 +23,12 @@ impl<'a> Inputs<'a> {
         tree: &'a Tree,
         workspaces: Vec<Option<Ranges>>,
         directories: Vec<String>,
-        generated: Vec<usize>,
         declaring: Vec<bool>,
     ) -> Self {
         Self {
             tree,
             workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect(),
             directories,
-            generated,
             declaring,
         }
     }
@@ -39,11 +36,6 @@ impl<'a> Inputs<'a> {
     /// Whether the code of the spec at this position can declare environments or dependencies.
     pub fn has_declarations(&self, at: usize) -> bool {
         self.declaring[at]
-    }
-
-    /// The positions of the specs whose working directory a Terragrunt stack generates.
-    pub fn generated(&self) -> &[usize] {
-        &self.generated
     }
 
     /// The working directories that exist, with symlinks resolved. The root is the empty string.

@@ -189,11 +189,10 @@ impl<'a, 's> Resolver<'a, 's> {
             own.directory.is_some().then_some(ranges)
         });
         let directories = self.vertices.iter().filter_map(|vertex| vertex.facts.directory.clone());
-        let generated = (0..self.specs.len()).filter(|at| self.vertices[*at].facts.is_generated);
         let declaring = self.vertices[..self.specs.len()]
             .iter()
             .map(|own| own.facts.is_unit || own.facts.uses_workspace_name);
-        Inputs::new(self.tree, workspaces, directories.collect(), generated.collect(), declaring.collect())
+        Inputs::new(self.tree, workspaces, directories.collect(), declaring.collect())
     }
 
     /// Calls `map` with each workspace and everything that it reaches, including itself.
