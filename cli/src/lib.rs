@@ -51,12 +51,21 @@ pub fn main() -> ExitCode {
         Err(error) => return failure::report(&error.into(), global.no_color),
     };
     let result = runtime.block_on(Box::pin(run(parsed, words, &references, &global)));
+    let exit_code = match result {
+        Ok(outcome) => outcome.exit_code(),
+        Err(error) => {
+            let exit_code = failure::report(&error, global.no_color);
+            if let Ok(app) = App::new(&global)
+                && let Some(mismatch) = runtime.block_on(app.client.version_mismatch(&error))
+            {
+                eprintln!("{}", output::plain(&mismatch));
+            }
+            exit_code
+        }
+    };
     // A prompt or a blocked read of stdin must not keep a finished command alive.
     runtime.shutdown_background();
-    match result {
-        Ok(outcome) => outcome.exit_code(),
-        Err(error) => failure::report(&error, global.no_color),
-    }
+    exit_code
 }
 
 enum Parsed {

@@ -180,8 +180,6 @@ fn as_usage(error: anyhow::Error) -> anyhow::Error {
 
 async fn by_short_id(app: &App, text: &str, kinds: &[&str]) -> anyhow::Result<Uuid> {
     let found = short_ids::find(app, text, kinds).await?;
-    let found =
-        found.ok_or_else(|| Usage::error("this server does not support short IDs; specify the full ID"))?;
     short_ids::only(text, &found)?.with_context(|| {
         format!(
             "no {} has an ID that ends with {text}; check the ID, or pass --business-unit SLUG",

@@ -3,31 +3,18 @@
 use plumbline_core::orchestration::names::{ShortIdMatch, is_short_id};
 use uuid::Uuid;
 
-use crate::api::{ApiError, Page, routes};
+use crate::api::{Page, routes};
 use crate::app::App;
 use crate::failure::Usage;
 
-/// The objects of these kinds whose ID ends with the text. `None` if the text is not a short ID, or the server is too
-/// old to resolve it.
-pub(crate) async fn find(app: &App, text: &str, kinds: &[&str]) -> anyhow::Result<Option<Vec<ShortIdMatch>>> {
+/// The objects of these kinds whose ID ends with the text. Empty if the text is not a short ID.
+pub(crate) async fn find(app: &App, text: &str, kinds: &[&str]) -> anyhow::Result<Vec<ShortIdMatch>> {
     if !is_short_id(text) || text.parse::<Uuid>().is_ok() {
-        return Ok(None);
+        return Ok(Vec::new());
     }
-    let page: Page<ShortIdMatch> = match app
-        .client
-        .call(routes::RESOLVE_SHORT_ID, [])
-        .query("suffix", Some(text))
-        .send()
-        .await
-    {
-        Ok(document) => document.read()?,
-        Err(error) if matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.status == 404) =>
-        {
-            return Ok(None);
-        }
-        Err(error) => return Err(error),
-    };
-    Ok(Some(page.items.into_iter().filter(|one| kinds.contains(&one.kind.as_str())).collect()))
+    let call = app.client.call(routes::RESOLVE_SHORT_ID, []).query("suffix", Some(text));
+    let page: Page<ShortIdMatch> = call.send().await?.read()?;
+    Ok(page.items.into_iter().filter(|one| kinds.contains(&one.kind.as_str())).collect())
 }
 
 /// The ID of the only match, if there is a match. Several matches are a usage error that lists them.

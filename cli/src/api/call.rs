@@ -171,7 +171,7 @@ impl<'c> Call<'c> {
         Box::pin(async move {
             let mut renewed = false;
             let mut attempt = 1;
-            let mut throttling = Throttling::new(self.client);
+            let mut throttling = Throttling::new(self.client, self.repeatable());
             let mut unit = self.business_unit.clone();
             if unit.is_some() && !self.anonymous {
                 self.client.require_key_of_unit().await?;
@@ -284,7 +284,7 @@ impl<'c> Call<'c> {
 }
 
 /// The fields of a JSON object that are not `null`. An option that the user did not pass must be omitted: `null` clears
-/// a value in an update, and an older server rejects fields that it does not know.
+/// a value in an update.
 pub(crate) fn given(fields: Value) -> Map<String, Value> {
     let Value::Object(fields) = fields else { return Map::new() };
     fields.into_iter().filter(|(_, value)| !value.is_null()).collect()

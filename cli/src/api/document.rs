@@ -33,11 +33,14 @@ impl Document {
 
     /// Reads what people are shown from it. Fields that the view does not know are ignored.
     pub(crate) fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
-        serde_json::from_str(&self.text).context(
-            "cannot parse the server's response; check that `plumb --version` matches the server's version",
-        )
+        serde_json::from_str(&self.text).context(Unreadable)
     }
 }
+
+/// A response lacks a field, or has one of another type.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot parse the server's response")]
+pub(super) struct Unreadable;
 
 /// One page of a list.
 #[derive(Clone, Debug, Deserialize)]

@@ -17,6 +17,7 @@ mod server;
 mod state_upstream;
 mod throttling;
 mod upload;
+mod versions;
 pub(crate) mod views;
 
 pub(crate) use call::{Call, given, needs_unit};
@@ -24,6 +25,5 @@ pub(crate) use client::{Client, http_client};
 pub(crate) use document::{Document, Page};
 pub(crate) use download::save;
 pub(crate) use problem::{ApiError, Problem};
-pub(crate) use problem::{is_unsupported, or_too_old};
 pub(crate) use server::Server;
 pub(crate) use state_upstream::StateUpstream;

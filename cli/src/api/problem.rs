@@ -123,6 +123,11 @@ pub(crate) enum ApiError {
         /// The HTTP status.
         status: u16,
     },
+    /// API Gateway got no response from the server's function.
+    #[error(
+        "API Gateway returned HTTP 500: the server is at its AWS Lambda concurrency limit, or has crashed"
+    )]
+    Gateway,
     /// A redirect that would give up encryption, or leads nowhere.
     #[error("{server} redirected the download to an insecure or invalid URL")]
     BadRedirect {
@@ -142,6 +147,7 @@ impl ApiError {
             ),
             Self::SignedOut { server } => format!("Sign in: plumb login --server {server}"),
             Self::NotPlumbline { .. } => "Check the server URL in --server or PLUMB_SERVER.".into(),
+            Self::Gateway => "Check whether the command took effect before you run it again.".into(),
             Self::BadRedirect { .. } => {
                 "Ask the server's operator to check that its public URLs use HTTPS.".into()
             }
@@ -180,31 +186,20 @@ impl ApiError {
     /// Of an answer that is not a success.
     pub(super) async fn of(server: &str, response: reqwest::Response) -> Self {
         let status = response.status().as_u16();
+        let is_from_gateway = super::throttling::is_from_gateway(response.headers());
         let body = response.text().await.unwrap_or_default();
         match serde_json::from_str::<Problem>(&body) {
             Ok(mut problem) if !problem.kind.is_empty() || !problem.title.is_empty() => {
                 problem.status = status;
                 Self::Problem(Box::new(problem))
             }
+            _ if status == 500 && is_from_gateway => Self::Gateway,
             // A gateway before the server may answer these by itself.
             _ if matches!(status, 429 | 502..=504) => {
                 Self::Problem(Box::new(Problem { status, ..Problem::default() }))
             }
             _ => Self::NotPlumbline { server: server.into(), status },
         }
-    }
-}
-
-/// Whether the server lacks the route or a query parameter. Only for a call whose path and values are known to be valid.
-pub(crate) fn is_unsupported(error: &anyhow::Error) -> bool {
-    let Some(ApiError::Problem(problem)) = error.downcast_ref() else { return false };
-    problem.status == 404 || problem.facts.get("field").is_some_and(|field| field == "query")
-}
-
-/// Replaces such an error. `advice` continues "this server is too old".
-pub(crate) fn or_too_old(advice: &str) -> impl FnOnce(anyhow::Error) -> anyhow::Error {
-    move |error| {
-        if is_unsupported(&error) { anyhow::anyhow!("this server is too old {advice}") } else { error }
     }
 }
 

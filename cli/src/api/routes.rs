@@ -225,10 +225,7 @@ routes! {
     RESOLVE_SHORT_ID: 0 = Get "/api/v1/short-ids";
     LIST_EXECUTOR_PROFILES: 0 = Get "/api/v1/executor-profiles";
     UPDATE_AWS_PROFILES: 1 = Put "/api/v1/workspaces/{id}/aws-profiles";
-    CHANGE_BACKEND: 1 = Put "/api/v1/workspaces/{id}/backend";
     ACCEPT_BACKEND: 1 = Post "/api/v1/workspaces/{id}/backend/accept";
-    SELECT_EXECUTOR_PROFILE: 1 = Put "/api/v1/workspaces/{id}/executor-profile";
-    SET_UPLOAD_MODE: 1 = Put "/api/v1/workspaces/{id}/upload-mode";
     CREATE_SOURCE_UPLOAD: 1 = Post "/api/v1/workspaces/{id}/uploads";
     FINISH_SOURCE_UPLOAD: 2 = Post "/api/v1/workspaces/{id}/uploads/{upload_id}/finish";
     DOWNLOAD_SOURCE_UPLOAD: 2 = Get "/api/v1/workspaces/{id}/uploads/{upload_id}/download";

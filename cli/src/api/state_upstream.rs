@@ -65,7 +65,7 @@ fn signed_out(error: &dyn std::fmt::Display) -> Refusal {
 impl Upstream for StateUpstream {
     async fn send(&self, call: &Call) -> Result<Result<Response, Refusal>, Away> {
         let mut pauses = Pauses::up_to(PAUSE_MAX);
-        let mut throttling = Throttling::new(&self.client);
+        let mut throttling = Throttling::new(&self.client, call.method.is_safe());
         let mut is_renewed = false;
         let mut away = Away(String::new());
         for attempt in 1..=TRIES {

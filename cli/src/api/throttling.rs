@@ -1,4 +1,8 @@
-//! Repeats a request that AWS Lambda has throttled. The server has not seen it, so that is safe for every method.
+//! Repeats a request that AWS Lambda has throttled.
+//!
+//! AWS does not document whether an HTTP API then responds with 503 or with 500. After a prompt 503 the server has not
+//! seen the request, so every request is repeated. A 500 also follows a function that crashed after it acted, so only
+//! requests that are safe to repeat are.
 
 use std::time::Duration;
 
@@ -18,14 +22,17 @@ const REJECTION_TIME_MAX: Duration = Duration::from_secs(10);
 pub(super) struct Throttling {
     deadline: Instant,
     pauses: Pauses,
+    is_repeatable: bool,
     is_reported: bool,
 }
 
 impl Throttling {
-    pub(super) fn new(client: &Client) -> Self {
+    /// `is_repeatable`: whether the request has the same effect if the server gets it twice.
+    pub(super) fn new(client: &Client, is_repeatable: bool) -> Self {
         Self {
             deadline: Instant::now() + WAIT_MAX,
             pauses: Pauses::up_to(PAUSE_MAX),
+            is_repeatable,
             is_reported: client.quiet,
         }
     }
@@ -35,13 +42,13 @@ impl Throttling {
         while let Some(copy) = request.try_clone() {
             let sent_at = Instant::now();
             let response = copy.send().await?;
-            if !is_throttled(response.status(), response.headers(), sent_at.elapsed())
+            if !is_throttled(response.status(), response.headers(), sent_at.elapsed(), self.is_repeatable)
                 || self.pauses.would_pass(self.deadline)
             {
                 return Ok(response);
             }
             if !std::mem::replace(&mut self.is_reported, true) {
-                eprintln!("The server is at its AWS Lambda concurrency limit; retrying");
+                eprintln!("The server appears to be at its AWS Lambda concurrency limit; retrying");
             }
             self.pauses.pause().await;
         }
@@ -49,11 +56,16 @@ impl Throttling {
     }
 }
 
-/// An HTTP API turns Lambda's 429 into a 503 of its own. The server's own errors are problem documents.
-fn is_throttled(status: StatusCode, headers: &HeaderMap, elapsed: Duration) -> bool {
-    status == StatusCode::SERVICE_UNAVAILABLE
-        && headers.contains_key("apigw-requestid")
+/// Whether API Gateway has created this error response itself. The server's own errors are problem documents.
+pub(super) fn is_from_gateway(headers: &HeaderMap) -> bool {
+    headers.contains_key("apigw-requestid")
         && headers.get(CONTENT_TYPE).is_none_or(|kind| kind != "application/problem+json")
+}
+
+fn is_throttled(status: StatusCode, headers: &HeaderMap, elapsed: Duration, is_repeatable: bool) -> bool {
+    (status == StatusCode::SERVICE_UNAVAILABLE
+        || (status == StatusCode::INTERNAL_SERVER_ERROR && is_repeatable))
+        && is_from_gateway(headers)
         && elapsed < REJECTION_TIME_MAX
 }
 
@@ -64,19 +76,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_prompt_503_of_api_gateway_itself_is_throttling() {
+    fn a_prompt_503_of_api_gateway_is_repeated_and_its_500_only_if_that_is_safe() {
         for (status, request_id, kind, seconds, expected) in [
-            (503, "apigw-requestid", "application/json", 0, true),
-            (503, "apigw-requestid", "application/json", 30, false),
-            (503, "apigw-requestid", "application/problem+json", 0, false),
-            (503, "x-request-id", "application/json", 0, false),
-            (500, "apigw-requestid", "application/json", 0, false),
+            (503, "apigw-requestid", "application/json", 0, [true, true]),
+            (503, "apigw-requestid", "application/json", 30, [false, false]),
+            (503, "apigw-requestid", "application/problem+json", 0, [false, false]),
+            (503, "x-request-id", "application/json", 0, [false, false]),
+            (500, "apigw-requestid", "application/json", 0, [false, true]),
+            (500, "apigw-requestid", "application/problem+json", 0, [false, false]),
         ] {
             let mut headers = HeaderMap::new();
             headers.insert(request_id, HeaderValue::from_static("1"));
             headers.insert(CONTENT_TYPE, HeaderValue::from_static(kind));
             let status = StatusCode::from_u16(status).expect("a status");
-            let found = is_throttled(status, &headers, Duration::from_secs(seconds));
+            let found = [false, true].map(|is_repeatable| {
+                is_throttled(status, &headers, Duration::from_secs(seconds), is_repeatable)
+            });
             assert_eq!(found, expected, "{status} with {request_id} and {kind} after {seconds} seconds");
         }
     }

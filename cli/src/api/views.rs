@@ -9,6 +9,10 @@ mod variables;
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
+use plumbline_core::formats::actions::Action;
+use plumbline_core::formats::states::locations::BackendLocation;
+use plumbline_core::platform::audit::AcknowledgedRestore;
+use plumbline_core::state_backend::tfstates::ExternalStateView;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -61,14 +65,60 @@ pub(crate) struct Workspace {
     pub tags: BTreeMap<String, String>,
     pub state_writes: Option<String>,
     pub state_backend: Option<String>,
-    pub drift_status: Option<String>,
-    pub drift_checked_at: Option<DateTime<Utc>>,
     #[serde(default)]
-    pub is_drift_stale: bool,
-    pub active_run_id: Option<String>,
+    pub environment_guessed: bool,
+    #[serde(default)]
+    pub variant: Value,
+    #[serde(default)]
+    pub backend_config: Vec<String>,
+    pub description: Option<String>,
+    pub executor_profile: Option<String>,
+    pub pool: Option<String>,
+    pub uploads: Option<String>,
+    #[serde(default)]
+    pub aws_profiles: BTreeMap<String, String>,
+    pub wrapper: Option<String>,
+    pub terragrunt_version: Option<String>,
+    pub build_command: Option<String>,
+    pub state_mode: Option<String>,
+    pub external_state: Option<ExternalStateView>,
+    pub status: Option<WorkspaceStatus>,
     pub blocked: Option<Blocked>,
     pub locked: Option<Locked>,
     pub updated_at: Option<DateTime<Utc>>,
+}
+
+impl Workspace {
+    /// Whether its state stays in its own backend.
+    pub(crate) fn is_external(&self) -> bool {
+        self.state_mode.as_deref() == Some("external")
+    }
+
+    /// `None` until a run of the tracked branch has reported it.
+    pub(crate) fn reported_backend(&self) -> Option<&BackendLocation> {
+        self.external_state.as_ref()?.backend.as_ref()
+    }
+
+    /// The status, then the other conditions that apply.
+    pub(crate) fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        self.status.iter().flat_map(|status| std::iter::once(&status.first).chain(&status.others))
+    }
+}
+
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct WorkspaceStatus {
+    #[serde(flatten)]
+    first: Condition,
+    others: Vec<Condition>,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct Condition {
+    pub code: String,
+    pub reason: String,
+    pub run_id: Option<String>,
+    #[serde(default, deserialize_with = "Action::if_known")]
+    pub action: Option<Action>,
 }
 
 /// Why a workspace takes no changes.
@@ -277,14 +327,6 @@ pub(crate) struct Step {
     pub duration_seconds: Option<f64>,
 }
 
-impl Step {
-    /// The warnings in its summary.
-    pub(crate) fn warnings(&self) -> Vec<String> {
-        let warnings = self.summary.as_ref().and_then(|summary| summary["warnings"].as_array());
-        warnings.into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
-    }
-}
-
 /// A piece of a step's log.
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct LogChunk {
@@ -352,6 +394,8 @@ pub(crate) struct AuditEntry {
     pub resource_type: String,
     pub resource_id: Option<String>,
     pub user_id: Option<String>,
+    #[serde(default)]
+    pub details: Value,
     pub created_at: Option<DateTime<Utc>>,
 }
 
@@ -366,6 +410,8 @@ pub(crate) struct AuditVerdict {
     #[serde(default)]
     pub broken: Vec<BrokenLink>,
     pub checkpoint: Option<CheckpointVerdict>,
+    #[serde(default)]
+    pub restores: Vec<AcknowledgedRestore>,
 }
 
 /// Whether signed checkpoints hold.

@@ -87,7 +87,7 @@ pub(crate) struct CreateArgs {
     read_audit: bool,
 }
 
-/// A key or trust rule, with the fields that older servers do not send.
+/// A key or trust rule, with the fields that both have.
 #[derive(Deserialize)]
 pub(super) struct WithAccess<T> {
     #[serde(flatten)]

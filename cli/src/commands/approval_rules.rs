@@ -4,7 +4,6 @@ mod limits;
 mod update;
 pub(super) mod windows;
 
-use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
@@ -102,9 +101,7 @@ struct ApprovalRule {
     approvers_min: u32,
     not_author: bool,
     #[serde(default)]
-    approvers: Vec<String>,
-    /// A server without teams sends only `approvers`.
-    users: Option<Vec<String>>,
+    users: Vec<String>,
     #[serde(default)]
     teams: Vec<String>,
     environment: Option<String>,
@@ -120,10 +117,6 @@ struct ApprovalRule {
 }
 
 impl ApprovalRule {
-    fn users(&self) -> &[String] {
-        self.users.as_ref().unwrap_or(&self.approvers)
-    }
-
     fn place(&self) -> String {
         let workspace = self.workspace_name.as_deref().or(self.workspace_id.as_deref());
         let selector =
@@ -193,11 +186,11 @@ pub(super) fn approvers(app: &App, teams: &[String], users: &[String]) -> String
 async fn list(app: &App, page: &PageArgs) -> anyhow::Result<Outcome> {
     let document = app.client.call(routes::LIST_APPROVAL_RULES, []).page(page).send().await?;
     let rules = document.read::<Page<ApprovalRule>>()?.items;
-    app.look_up(&document, &["users", "approvers"]).await;
+    app.look_up(&document, &["users"]).await;
     let table = Table::new(&["ID", "NAME", "MIN RISK", "APPROVERS", "SCOPE", "WINDOW"]);
     let empty = "No approval rules; one approval is enough.";
     let outcome = app.table(&document, table, empty, |rule: ApprovalRule| {
-        let from = approvers(app, &rule.teams, rule.users());
+        let from = approvers(app, &rule.teams, &rule.users);
         let from = if from.is_empty() { from } else { format!(" from {from}") };
         let author = if rule.not_author { ", not the author" } else { "" };
         let (people, place, hours) =
@@ -214,8 +207,6 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
     let users = user_ids(app, &args.people).await?;
     let mut body = args.limits.fields(app, &RemovalArgs::default(), None).await?;
     body.extend(args.window.fields()?);
-    let has_selector = body.contains_key("selector");
-    let has_other_hours = body.get("other_hours").is_some_and(|hours| *hours != json!([]));
     body.extend(given(json!({
         "name": args.name, "risk_min": args.risk, "approvers_min": args.approvers,
         "not_author": args.not_author.then_some(true),
@@ -226,21 +217,6 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
     })));
     let made =
         app.client.call(routes::CREATE_APPROVAL_RULE, []).fields(body.into()).creates(None).send().await?;
-    let rule: ApprovalRule = made.read()?;
-    // An older server ignores these fields. Its rule would accept any user, refuse early votes or cover other workspaces.
-    let ignored = [
-        (rule.teams.is_empty() && !args.teams.is_empty(), "teams"),
-        (!rule.early_votes && args.early_votes, "early votes"),
-        (!rule.window.has_other_hours() && has_other_hours, "other hours"),
-        (rule.selector.is_none() && has_selector, "tags, globs or several workspaces or environments"),
-    ];
-    if let Some((_, what)) = ignored.into_iter().find(|(is_ignored, _)| *is_ignored) {
-        let deleted = app.client.call(routes::DELETE_APPROVAL_RULE, [&rule.id.to_string()]).send().await;
-        deleted.with_context(|| format!("the server ignored {what}; delete approval rule {}", rule.name))?;
-        bail!(
-            "this server does not support {what} in approval rules, so the rule was not kept; upgrade the server"
-        );
-    }
     tell(app, &made, "Created")
 }
 

@@ -8,7 +8,6 @@ use std::path::PathBuf;
 
 use chrono::{DateTime, Utc};
 use clap::{Args as ClapArgs, Subcommand};
-use plumbline_core::platform::audit::AcknowledgedRestore;
 use uuid::Uuid;
 
 use super::{users, workspaces};
@@ -106,8 +105,7 @@ async fn list(app: &App, mut list: ListArgs) -> anyhow::Result<Outcome> {
     }
     // Some resources are identified by other text, which stays as it is.
     if let Some(text) = &mut list.resource_id
-        && let Some(found) = short_ids::find(app, text, &["run", "instance"]).await?
-        && let Some(id) = short_ids::only(text, &found)?
+        && let Some(id) = short_ids::only(text, &short_ids::find(app, text, &["run", "instance"]).await?)?
     {
         *text = id.to_string();
     }
@@ -123,9 +121,9 @@ async fn list(app: &App, mut list: ListArgs) -> anyhow::Result<Outcome> {
     app.look_up(&entries, &["resource_id", "user_id", "api_key_id"]).await;
     let now = Utc::now();
     let table = Table::new(&["SEQ", "WHEN", "ACTION", "RESOURCE", "BY"]);
-    app.table(&entries, table, "No entries.", |DetailedEntry { entry, details }| {
+    app.table(&entries, table, "No entries.", |entry: AuditEntry| {
         let resource = format!("{} {}", entry.resource_type, entry.resource_id.unwrap_or_default());
-        let by = match (entry.user_id, details["api_key_id"].as_str()) {
+        let by = match (entry.user_id, entry.details["api_key_id"].as_str()) {
             (Some(user), Some(key)) => format!("{user} with API key {key}"),
             (None, Some(key)) => format!("API key {key}"),
             (user, None) => user.unwrap_or_else(|| "system".into()),
@@ -134,16 +132,8 @@ async fn list(app: &App, mut list: ListArgs) -> anyhow::Result<Outcome> {
     })
 }
 
-#[derive(serde::Deserialize)]
-struct DetailedEntry {
-    #[serde(flatten)]
-    entry: AuditEntry,
-    #[serde(default)]
-    details: serde_json::Value,
-}
-
-fn show(screen: &Screen, verdict: AuditVerdict, restores: &[AcknowledgedRestore]) -> anyhow::Result<()> {
-    for restore in restores {
+fn show(screen: &Screen, verdict: AuditVerdict) -> anyhow::Result<()> {
+    for restore in &verdict.restores {
         let at = restore.acknowledged_at.format("%Y-%m-%d %H:%M UTC");
         let ranges =
             Vec::from_iter(restore.lost_checkpoints.iter().map(|it| format!("{} to {}", it.first, it.last)));
@@ -155,7 +145,7 @@ fn show(screen: &Screen, verdict: AuditVerdict, restores: &[AcknowledgedRestore]
         if verdict.checkpoint.is_none() {
             screen.tell("No signed checkpoint exists yet, so only the hash chains were checked.");
         }
-        if !restores.is_empty() {
+        if !verdict.restores.is_empty() {
             return screen.print(&format!(
                 "The audit log lacks any entries written between a backup and its restore. The rest is valid: {size}."
             ));

@@ -169,7 +169,6 @@ struct Rule {
     max_changes: Option<i32>,
     max_cost_increase: Option<i32>,
     currency: String,
-    // Older servers neither send nor accept these lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     allow: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -262,7 +261,6 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
         AutoApplyCommand::Show { rule } => {
             let id = AUTO_APPLY_RULES.id(app, &rule).await?;
             app.show(&app.client.call(routes::GET_AUTO_APPLY_RULE, [&id]).send().await?, print_rule)?;
-            // Older servers do not list a rule's workspaces.
             if !app.screen.json
                 && let Ok(found) = super::rules::find(app, &id, None).await
             {

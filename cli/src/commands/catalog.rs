@@ -20,7 +20,6 @@ use serde_json::{Value, json};
 use self::plan::Plan;
 use super::instances::{Instance, show_attention, show_retained};
 use super::read_text;
-use super::variables::checks::is_unsupported;
 use super::watch::Watch;
 use crate::api::routes;
 use crate::app::App;
@@ -193,10 +192,7 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
     if !yes {
         app.show(&looked, plan::describe)?;
         if !change.offered().is_empty() && std::io::stdin().is_terminal() && !app.screen.json {
-            match scans::wait(app, &text, Some(change.offered())).await {
-                Err(error) if is_unsupported(&error) => {}
-                scan => scans::describe(&app.screen, scan?.read()?)?,
-            }
+            scans::describe(&app.screen, scans::wait(app, &text, Some(change.offered())).await?.read()?)?;
         }
         if change.is_empty() || !confirm("Apply these changes?", "--yes").await? {
             app.say("Nothing was changed.")?;
@@ -245,7 +241,7 @@ struct FleetService {
     service_type: String,
     rollout: Rollout,
     instances: BTreeMap<String, i64>,
-    status: Option<String>,
+    status: String,
     behind: i64,
     #[serde(default)]
     held: i64,
@@ -292,15 +288,10 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
             .map(|(status, count)| format!("{count} {status}"))
             .chain((service.unknown > 0).then(|| format!("{} not compared", service.unknown)))
             .collect();
-        // Older servers send no status.
-        let status = service.status.as_deref().unwrap_or(match service.rollout.state.as_str() {
-            "rolling" if service.behind == 0 && service.in_flight == 0 => "up_to_date",
-            other => other,
-        });
         let held = if service.held > 0 { format!(" ({} held)", service.held) } else { String::new() };
         table.row([
             service.service_type,
-            status.replace('_', " "),
+            service.status.replace('_', " "),
             ready.to_string(),
             service.down.map(|down| down.to_string()).unwrap_or_default(),
             format!("{}{held}", service.behind),

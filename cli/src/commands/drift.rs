@@ -159,15 +159,10 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     let (running, left_out): (Vec<_>, Vec<_>) =
         skipped_workspaces.into_iter().partition(|one| one.code == "already_running");
     // Without resources, nothing can drift.
-    let is_complete =
-        left_out.iter().all(|one| one.code == "not_applied") && (skipped == 0 || requested_at.is_some());
+    let is_complete = left_out.iter().all(|one| one.code == "not_applied");
     let mut problems = Vec::from_iter(
         left_out.iter().map(|one| format!("{} was skipped: {}.", one.workspace_name, one.reason)),
     );
-    if skipped > 0 && requested_at.is_none() {
-        problems
-            .push("Skipped workspaces are busy, orphaned, never applied or held by a pull request.".into());
-    }
     if no_wait {
         note_some(app, &problems);
         return app.report(&started, &text);
@@ -175,13 +170,8 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     app.screen.note(&text);
     let summary = app.client.call(routes::GET_DRIFT_SUMMARY, []);
     let pages = summary.clone().query("limit", Some(PAGE_ITEMS));
-    let checked: HashSet<_> = if let Some(ids) = workspace_ids {
-        ids.into_iter().chain(running.iter().map(|one| one.workspace_id)).collect()
-    } else {
-        // An older server returns no IDs, so a check that has already ended is missed.
-        let all = pages.clone().all::<Row>().await?;
-        all.iter().filter(|one| one.drift.is_checking).map(|one| one.drift.workspace_id).collect()
-    };
+    let checked: HashSet<_> =
+        workspace_ids.into_iter().flatten().chain(running.iter().map(|one| one.workspace_id)).collect();
     let is_pending = |one: &Row| one.drift.is_checking && checked.contains(&one.drift.workspace_id);
     let finished = watch::until(app, "plumb drift list", async || {
         let pending = pages.clone().find::<Row>(is_pending).await?;
@@ -198,10 +188,9 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     let Some(document) = finished.await? else { return Ok(Outcome::Interrupted) };
     app.show(&document, view::summary)?;
     let mut failed = pages.all::<Row>().await?;
-    failed.retain(|one| checked.contains(&one.drift.workspace_id) && !one.was_checked(requested_at));
+    failed.retain(|one| checked.contains(&one.drift.workspace_id) && !one.was_checked(Some(requested_at)));
     let failure = |one: &Row| {
-        let reason = one.note().unwrap_or("no reason was recorded");
-        format!("The check of {} has no result. {reason}", one.drift.workspace_name)
+        format!("The check of {} has no result. {}", one.drift.workspace_name, one.verdict.summary)
     };
     problems.splice(..0, failed.iter().map(failure));
     note_some(app, &problems);

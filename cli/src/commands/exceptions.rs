@@ -10,15 +10,12 @@ use uuid::Uuid;
 use super::accepted_notices::{self, AcceptArgs};
 use super::baselines::{self, BaselineCommand};
 use super::{waivers, workspaces};
+use crate::api::routes;
 use crate::api::views::Workspace;
-use crate::api::{or_too_old, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone};
-
-const TOO_OLD: &str =
-    "to list all exceptions; see plumb waiver list, plumb baseline show and plumb auto-apply notices";
 
 /// Manage exceptions to rules, such as waived findings and accepted warnings.
 #[derive(Parser)]
@@ -98,7 +95,7 @@ pub(crate) async fn run(app: &App, command: ExceptionCommand) -> anyhow::Result<
                 call = call.query("workspace_id", Some(found.id));
             }
             let call = call.query("kind", kind.map(|kind| kind.replace("warning", "notice"))).page(&page);
-            let found = call.send().await.map_err(or_too_old(TOO_OLD))?;
+            let found = call.send().await?;
             app.table(&found, Exception::table(), "No exceptions.", |one: Exception| one.row(&app.screen))
         }
         ExceptionCommand::Waive(args) => waivers::create(app, args).await,
@@ -111,9 +108,7 @@ pub(crate) async fn run(app: &App, command: ExceptionCommand) -> anyhow::Result<
 async fn delete(app: &App, id: Uuid, yes: bool) -> anyhow::Result<Outcome> {
     let found = app.client.call(routes::LIST_EXCEPTIONS, []).find(|one: &Exception| one.id == id).await;
     let Exception { kind, workspace_id, workspace_name, subject, .. } =
-        found
-            .map_err(or_too_old(TOO_OLD))?
-            .with_context(|| format!("exception {id} not found; see plumb exception list"))?;
+        found?.with_context(|| format!("exception {id} not found; see plumb exception list"))?;
     let (id, workspace) = (id.to_string(), workspace_id.unwrap_or_default());
     let name = workspace_name.as_deref().unwrap_or("all workspaces");
     let mut what = format!("the exception for {subject} in {name}");

@@ -29,7 +29,7 @@ impl Change<'_> {
     pub(crate) async fn name_runs(self, app: &App) -> bool {
         let (call, heading) = self.request(app.client.call(routes::LIST_HELD_APPLIES, []));
         let mut runs: Vec<ListedRun> = call.all().await.unwrap_or_else(|error| {
-            // An older server lacks the route, and the command itself reports any other refusal.
+            // The command itself reports a refusal.
             if !matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.status < 500) {
                 app.screen.warn(&format!("cannot list the held applies: {error}"));
             }

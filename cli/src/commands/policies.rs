@@ -115,7 +115,7 @@ pub(crate) struct TestArgs {
     bundled: bool,
 }
 
-/// A policy with the fields that servers up to 0.2.0 do not send.
+/// A policy, and whether and where runs evaluate it.
 #[derive(Deserialize)]
 struct Shown {
     #[serde(flatten)]
@@ -125,7 +125,7 @@ struct Shown {
     enforcement: Enforcement,
 }
 
-/// Whether runs evaluate a policy. Empty with servers up to 0.3.0.
+/// Whether runs evaluate a policy.
 #[derive(Default, Deserialize)]
 struct Enforcement {
     code: String,

@@ -180,28 +180,12 @@ async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
     app.client.call(routes::GET_REPOSITORY, [&id]).send().await
 }
 
-/// A repository with the settings that [`Repository`] lacks. Older servers omit them.
-#[derive(serde::Deserialize)]
-struct Described {
-    #[serde(flatten)]
-    repo: Repository,
-    count_reviews: Option<bool>,
-    auto_merge: Option<bool>,
-    atlantis_commands: Option<bool>,
-    required_checks_only: Option<bool>,
-    #[serde(default)]
-    non_approving_bots: Vec<String>,
-    default_apply_mode: Option<String>,
-    webhook_warning: Option<String>,
-}
-
 async fn show(app: &App, repository: &Document) -> anyhow::Result<Outcome> {
     app.look_up(repository, &["api_credential_id"]).await;
     app.show(repository, describe)
 }
 
-fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
-    let repo = described.repo;
+fn describe(screen: &Screen, repo: Repository) -> anyhow::Result<()> {
     let flag = |value: Option<bool>| value.map(|is_on| is_on.to_string());
     let logins = |all: &[String]| (!all.is_empty()).then(|| all.join(", "));
     screen.print(&facts(&[
@@ -210,18 +194,18 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
         ("url", Some(repo.url)),
         ("Git host", Some(repo.forge)),
         ("api credential", repo.api_credential_id.map(|id| screen.named(&id))),
-        ("default apply mode", described.default_apply_mode.map(|mode| mode.replace('_', "-"))),
+        ("default apply mode", repo.default_apply_mode.map(|mode| mode.replace('_', "-"))),
         ("allow forks", Some(repo.allow_forks.to_string())),
         ("trusted bots", logins(&repo.trusted_bots)),
-        ("non-approving bots", logins(&described.non_approving_bots)),
+        ("non-approving bots", logins(&repo.non_approving_bots)),
         ("show diffs", Some(repo.show_diffs.to_string())),
-        ("count reviews", flag(described.count_reviews)),
-        ("auto merge", flag(described.auto_merge)),
-        ("atlantis commands", flag(described.atlantis_commands)),
-        ("required checks only", flag(described.required_checks_only)),
+        ("count reviews", flag(repo.count_reviews)),
+        ("auto merge", flag(repo.auto_merge)),
+        ("atlantis commands", flag(repo.atlantis_commands)),
+        ("required checks only", flag(repo.required_checks_only)),
         ("synced", Some(ago(repo.synced_at, Utc::now()))),
         ("last error", repo.last_error),
-        ("webhook", described.webhook_warning),
+        ("webhook", repo.webhook_warning),
     ]))
 }
 

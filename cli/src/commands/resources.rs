@@ -2,7 +2,6 @@
 
 use anyhow::{Context as _, bail};
 use clap::Args;
-use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -50,14 +49,6 @@ pub(crate) struct OutputsArgs {
     sensitive: bool,
 }
 
-#[derive(Deserialize)]
-struct Listed {
-    #[serde(flatten)]
-    resource: Resource,
-    workspace_id: String,
-    tainted: Option<bool>,
-}
-
 /// Searches the newest states.
 pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcome> {
     let workspace_id = workspaces::find_optional_id(app, args.workspace.as_deref()).await?;
@@ -73,15 +64,15 @@ pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcom
     }
     app.look_up(&found, &["workspace_id"]).await;
     let table = Table::new(&["WORKSPACE", "ADDRESS", "ID"]).shrinking("ID");
-    app.table(&found, table, "No matching resources.", |Listed { resource, workspace_id, tainted }| {
-        let workspace = match app.screen.names.find(&workspace_id) {
+    app.table(&found, table, "No matching resources.", |resource: Resource| {
+        let workspace = match app.screen.names.find(&resource.workspace_id) {
             Some(name) => name,
             None if app.screen.names.has_failed() => resource.workspace_name,
             // Commands accept only the ID of this workspace.
-            None => format!("{} ({workspace_id})", resource.workspace_name),
+            None => format!("{} ({})", resource.workspace_name, resource.workspace_id),
         };
         let id = resource.arn.or(resource.resource_id).unwrap_or_default();
-        let mark = if tainted == Some(true) { " (tainted)" } else { "" };
+        let mark = if resource.tainted == Some(true) { " (tainted)" } else { "" };
         [workspace, resource.address + mark, id]
     })
 }

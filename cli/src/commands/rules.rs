@@ -9,13 +9,11 @@ use serde_json::Value;
 use super::lookups::first_of;
 use super::workspaces;
 use crate::api::views::Workspace;
-use crate::api::{Document, Page, is_unsupported, or_too_old, routes};
+use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, facts};
 
-const TOO_OLD: &str =
-    "to explain its rules; see plumb approval-rule list, plumb auto-apply list and plumb gate list";
 /// The workspaces that a row of the list names.
 const NAMES_MAX: usize = 3;
 
@@ -105,7 +103,7 @@ pub(crate) async fn run(app: &App, command: RuleCommand) -> anyhow::Result<Outco
         RuleCommand::List { workspace: Some(workspace) } => {
             let id = workspaces::get(app, &workspace).await?.read::<Workspace>()?.id;
             let answers = app.client.call(routes::GET_WORKSPACE_RULES, [&id]).send().await;
-            app.show(&answers.map_err(or_too_old(TOO_OLD))?, print_answers)
+            app.show(&answers?, print_answers)
         }
         RuleCommand::Show(args) => show(app, &args, None).await,
     }
@@ -163,7 +161,6 @@ pub(super) async fn append_answers(app: &App, workspace_id: &str) -> anyhow::Res
                 app.screen.print("")?;
                 print_answers(&app.screen, answers.read()?)?;
             }
-            Err(error) if is_unsupported(&error) => {}
             Err(error) => app.screen.tell(&format!("The workspace's rules are not shown: {error}")),
         }
     }
@@ -171,7 +168,7 @@ pub(super) async fn append_answers(app: &App, workspace_id: &str) -> anyhow::Res
 }
 
 async fn list(app: &App) -> anyhow::Result<Document> {
-    app.client.call(routes::LIST_RULES, []).send().await.map_err(or_too_old(TOO_OLD))
+    app.client.call(routes::LIST_RULES, []).send().await
 }
 
 fn print_answers(screen: &Screen, Answers { answers }: Answers) -> anyhow::Result<()> {

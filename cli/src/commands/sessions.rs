@@ -5,8 +5,8 @@ use clap::{Args, Subcommand};
 use serde::Deserialize;
 use uuid::Uuid;
 
+use crate::api::routes;
 use crate::api::views::{Me, Session};
-use crate::api::{ApiError, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
@@ -99,16 +99,7 @@ struct CurrentKey {
 }
 
 async fn describe_key(app: &App) -> anyhow::Result<Outcome> {
-    let key = match app.client.call(routes::GET_CURRENT_API_KEY, []).send().await {
-        // An older server reads `current` as the ID of a key.
-        Err(error) if matches!(error.downcast_ref(), Some(ApiError::Problem(it)) if [400, 403, 404, 422].contains(&it.status)) =>
-        {
-            anyhow::bail!(
-                "you are using an API key, and this server is too old to describe it; to test the key, run plumb status"
-            )
-        }
-        key => key?,
-    };
+    let key = app.client.call(routes::GET_CURRENT_API_KEY, []).send().await?;
     app.look_up(&key, &["workspace_ids"]).await;
     app.show(&key, |screen, key: CurrentKey| {
         screen.print(&format!("API key {} at {}", key.name, app.server()))?;

@@ -166,14 +166,6 @@ struct SignOn {
     groups: Vec<String>,
 }
 
-#[derive(Deserialize)]
-struct ListedUser {
-    #[serde(flatten)]
-    user: User,
-    #[serde(default)]
-    is_suspended: bool,
-}
-
 /// Runs one of them.
 pub(crate) async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
     match command {
@@ -235,7 +227,7 @@ async fn show(app: &App, user: &str) -> anyhow::Result<Outcome> {
             response => sign_on = Some(response?.read()?),
         }
     }
-    app.show(&user, |screen, user: ListedUser| screen.print(&card(&user, sign_on.as_ref())))
+    app.show(&user, |screen, user: User| screen.print(&card(&user, sign_on.as_ref())))
 }
 
 async fn list(
@@ -252,8 +244,8 @@ async fn list(
     let call = app.client.call(routes::LIST_USERS, []).query("email", email).query("business_unit_id", unit);
     let users = call.query("q", search).page(&page).send().await?;
     let table = Table::new(&["ID", "EMAIL", "NAME", "STATUS", "ROLES"]).shrinking("ROLES");
-    app.table(&users, table, "No users.", |listed: ListedUser| {
-        let (status, roles, user) = (status(&listed), roles(&listed.user), listed.user);
+    app.table(&users, table, "No users.", |user: User| {
+        let (status, roles) = (status(&user), roles(&user));
         [user.id, user.email, user.display_name.unwrap_or_default(), status.into(), roles]
     })
 }
@@ -332,7 +324,7 @@ pub(super) async fn delete_role(
 async fn update(app: &App, user: &str, body: Value) -> anyhow::Result<Outcome> {
     let id = find_id(app, user).await?;
     let after = app.client.call(routes::UPDATE_USER, [&id]).fields(body).send().await?;
-    app.show(&after, |screen, user: ListedUser| screen.print(&card(&user, None)))
+    app.show(&after, |screen, user: User| screen.print(&card(&user, None)))
 }
 
 async fn membership(app: &App, unit: Option<&str>, role: Role) -> anyhow::Result<Value> {
@@ -349,7 +341,7 @@ async fn find(app: &App, text: &str) -> anyhow::Result<Option<String>> {
     if text.parse::<Uuid>().is_ok() {
         return Ok(Some(text.into()));
     }
-    // The text as typed comes first: earlier releases stored `Name <address>` as the address.
+    // The text as typed comes first: a stored address can have the form `Name <address>`.
     for email in std::iter::once(text).chain(Some(bare_email(text)).filter(|bare| *bare != text)) {
         let found = app.client.call(routes::LIST_USERS, []).query("email", Some(email)).send().await?;
         if let Some(user) = found.read::<Page<User>>()?.items.pop() {
@@ -363,21 +355,21 @@ fn tell(app: &App, user: &Document, done: &str) -> anyhow::Result<Outcome> {
     app.show(user, |screen, user: User| screen.print(&format!("{done} {}, id {}.", user.email, user.id)))
 }
 
-fn card(listed @ ListedUser { user, .. }: &ListedUser, sign_on: Option<&SignOn>) -> String {
+fn card(user: &User, sign_on: Option<&SignOn>) -> String {
     let groups = |last: &SignOn| if last.groups.is_empty() { "none".into() } else { last.groups.join(", ") };
     facts(&[
         ("user", Some(user.email.clone())),
         ("id", Some(user.id.clone())),
         ("name", user.display_name.clone()),
-        ("status", Some(status(listed).into())),
+        ("status", Some(status(user).into())),
         ("roles", Some(roles(user)).filter(|roles| !roles.is_empty())),
         ("signed on", sign_on.map(|last| ago(last.signed_on_at, Utc::now()))),
         ("groups", sign_on.map(groups)),
     ])
 }
 
-fn status(ListedUser { user, is_suspended }: &ListedUser) -> &'static str {
-    if *is_suspended {
+fn status(user: &User) -> &'static str {
+    if user.is_suspended {
         "suspended"
     } else if user.disabled_at.is_some() {
         "disabled"

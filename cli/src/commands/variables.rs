@@ -31,7 +31,7 @@ const VALUE_BYTES_MAX: u64 = 64 << 10;
 const ENV: &str = "env";
 
 /// `plumb var …`
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub(crate) enum VariableCommand {
     /// List variables of the business unit, or of one workspace or variable set.
     List {
@@ -406,18 +406,8 @@ fn table(screen: &Screen, page: Page<Variable>) -> anyhow::Result<()> {
     table.print(screen, "No variables.", page.next_cursor.as_deref())
 }
 
-/// [`Effective`], with the fields that the released type lacks.
-#[derive(serde::Deserialize)]
-pub(super) struct EffectiveDetail {
-    #[serde(flatten)]
-    all: Effective,
-    #[serde(default)]
-    copies: Vec<String>,
-}
-
 /// The merged view, of a workspace or of a run.
-pub(super) fn effective(screen: &Screen, detail: EffectiveDetail) -> anyhow::Result<()> {
-    let EffectiveDetail { all, copies } = detail;
+pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
     let mut table = Table::new(&["KEY", "VALUE", "KIND", "SOURCE", "OVERRIDES"]).shrinking("VALUE");
     for one in all.items {
         let shown = match all.removed_at {
@@ -440,8 +430,8 @@ pub(super) fn effective(screen: &Screen, detail: EffectiveDetail) -> anyhow::Res
             "The run's variable values expired {when}. Values in the state are not affected."
         ));
     }
-    if !copies.is_empty() {
-        let copies = copies.join(", ");
+    if !all.copies.is_empty() {
+        let copies = all.copies.join(", ");
         screen
             .tell(&format!("These artifacts may contain the values, and can still be downloaded: {copies}."));
     }

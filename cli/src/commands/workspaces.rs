@@ -20,7 +20,6 @@ mod profiles;
 mod promote;
 mod share;
 pub(crate) mod state_checks;
-mod status;
 mod unblock;
 pub(crate) mod verdicts;
 mod view;
@@ -32,14 +31,26 @@ use serde_json::{Map, Value, json};
 use super::cloud_accounts::find_cluster_id;
 use super::{clearable, require_changes, rules};
 use crate::api::views::Workspace;
-use crate::api::{given, or_too_old, routes};
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 pub(crate) use find::{find_id, get, here_and_below};
 pub(super) use find::{find_ids, find_optional_id, of_checkout};
-pub(super) use status::Assessment;
+
+/// Most urgent first.
+const STATUSES: [&str; 9] = [
+    "blocked",
+    "awaiting_approval",
+    "running",
+    "waiting",
+    "failed",
+    "drifted",
+    "not_applied",
+    "in_sync",
+    "unknown",
+];
 
 /// `plumb workspace …`
 #[derive(Subcommand)]
@@ -159,7 +170,7 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     tag: Option<(String, String)>,
     /// Filter by status; separate several with commas.
-    #[arg(long, value_delimiter = ',', value_parser = status::CODES)]
+    #[arg(long, value_delimiter = ',', value_parser = STATUSES)]
     status: Vec<String>,
     /// List only locked workspaces.
     #[arg(long)]
@@ -308,6 +319,7 @@ impl Fields {
             "state_backend": self.state_backend, "pool": self.pool, "early_diff": self.early_diff,
             "programs": (!self.programs.is_empty()).then(|| Value::from_iter(self.programs.iter().filter(|(name, _)| name != "none").cloned())),
             "build_credentials": self.build_credentials, "pull_request_plans": self.pull_request_plans,
+            "executor_profile": self.profile, "execution_mode": self.execution_mode, "uploads": self.uploads,
             "tags": (!self.tags.is_empty()).then(|| Value::from_iter(self.tags.clone())),
             "set_tags": (!self.set_tags.is_empty()).then(|| Value::from_iter(self.set_tags.clone())),
             "remove_tags": (!self.remove_tags.is_empty()).then_some(&self.remove_tags),
@@ -321,14 +333,6 @@ impl Fields {
             named.insert("tool_version".into(), Value::Null);
         }
         Ok(named)
-    }
-
-    /// The fields that were named and that also have their own routes, added to those of the backend.
-    fn separate(&self, mut backend: Map<String, Value>) -> Map<String, Value> {
-        backend.extend(given(json!({
-            "executor_profile": self.profile, "execution_mode": self.execution_mode, "uploads": self.uploads,
-        })));
-        backend
     }
 }
 
@@ -402,29 +406,29 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     } else {
         "No workspaces. To import some: plumb workspace import URL"
     };
-    let page = call.query("order", args.sort).page(&args.page).send().await;
-    let page =
-        page.map_err(or_too_old("for one of these options; try without --status, --locked and --sort"))?;
+    let page = call.query("order", args.sort).page(&args.page).send().await?;
     app.look_up(&page, &["reason"]).await;
     app.show(&page, |screen, page| view::table(screen, page, empty))
 }
 
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
-    let (mut basic, separate) = (fields.named(app, name).await?, fields.separate(fields.backend.change()));
-    if separate.is_empty() {
-        require_changes(basic.clone())?;
+    let mut body = fields.named(app, name).await?;
+    body.extend(fields.backend.change());
+    let mut body = require_changes(body)?;
+    if fields.confirm_access {
+        body["confirm_access"] = true.into();
     }
-    basic.extend(given(json!({ "confirm_access": fields.confirm_access.then_some(true) })));
     let current = get(app, text).await?;
-    let stored: Value = current.read()?;
-    profiles::require_available(app, fields, stored["pool"].as_str()).await?;
-    if let Some(id) = stored["id"].as_str().filter(|_| fields.confirm_access) {
-        Box::pin(super::held_applies::Change::LeaveRules(id).name_runs(app)).await;
+    let stored: Workspace = current.read()?;
+    profiles::require_available(app, fields, stored.pool.as_deref()).await?;
+    if fields.confirm_access {
+        Box::pin(super::held_applies::Change::LeaveRules(&stored.id).name_runs(app)).await;
     }
-    view::show(app, &writes::update(app, &current, writes::Settings { basic, separate }).await?).await
+    let call = app.client.call(routes::UPDATE_WORKSPACE, [&stored.id]).if_match(&current).body(body);
+    view::show(app, &writes::report(app, call.send().await?)?).await
 }
 
-/// When the files of a deleted workspace are removed. API keys cannot read the settings, and older servers lack them.
+/// When the files of a deleted workspace are removed. API keys cannot read the settings.
 async fn file_retention(app: &App) -> String {
     let response = app.client.call(routes::LIST_TUNABLES, []).send().await.ok();
     let settings: Value = response.and_then(|document| document.read().ok()).unwrap_or_default();

@@ -103,7 +103,7 @@ fn sessions_and_workspaces() -> Vec<Row> {
             Get("GET /me"),
             "ada@example.com (Ada) at SERVER\nBUSINESS UNIT NAME ROLE\ndefault Default admin",
         ),
-        ("status", "GET /overview", Get("GET /overview"), "Nothing needs attention."),
+        ("status", "GET /overview", Get("GET /overview"), "Nothing needs attention.\nWorkspaces: 1 in_sync"),
         ("logout", "POST /auth/logout", Nothing, "Signed out of SERVER."),
         ("logout --everywhere", "POST /auth/logout-all", Nothing, "Signed out of SERVER on every machine."),
         (

@@ -49,20 +49,15 @@ async fn each_option_of_an_update_replaces_only_its_own_limit() {
 }
 
 #[tokio::test]
-async fn a_rule_is_not_kept_if_an_older_server_ignored_a_setting() {
-    let (server, path) = (FakeServer::start().await, format!("/approval-rules/{RULE}"));
+async fn a_new_rule_gets_its_selector_and_early_votes() {
+    let server = FakeServer::start().await;
     server.on("POST", "/approval-rules", [Reply::status(201, &rule(&Value::Null))]);
-    server.on("DELETE", &path, [Reply::empty(204)]);
-    let plumb = Plumb::signed_in(&server).await;
+    let line =
+        "approval-rule create two --tag tier=1 --days sat --from 22:00 --to 04:00 --zone UTC --early-votes";
 
-    let plain = plumb.run(&["approval-rule", "create", "two", "--environment", "prod"]).await;
-    let tagged = plumb.run(&["approval-rule", "create", "two", "--tag", "tier=1"]).await;
-    let early = "approval-rule create two --days sat --from 22:00 --to 04:00 --zone UTC --early-votes";
-    let early = plumb.run(&Vec::from_iter(early.split(' '))).await;
+    let ran = Plumb::signed_in(&server).await.run(&Vec::from_iter(line.split(' '))).await;
 
-    assert_eq!(plain.code, 0, "{plain:?}");
-    assert!(tagged.code == 1 && tagged.stderr.contains("upgrade the server"), "{tagged:?}");
-    assert!(early.code == 1 && early.stderr.contains("does not support early votes"), "{early:?}");
-    assert_eq!(server.asked("POST", "/approval-rules").pop().unwrap().body["early_votes"], true);
-    assert_eq!(server.asked("DELETE", &path).len(), 2);
+    assert_eq!(ran.code, 0, "{ran:?}");
+    let body = server.asked("POST", "/approval-rules").remove(0).body;
+    assert_eq!((&body["selector"]["tags"]["tier"], &body["early_votes"]), (&json!("1"), &json!(true)));
 }

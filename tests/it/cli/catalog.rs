@@ -33,7 +33,9 @@ async fn a_file_is_checked_without_a_server_and_what_is_wrong_is_named_with_its_
 #[tokio::test]
 async fn a_watch_shows_each_change_once_until_ctrl_c() {
     let fleet = |behind: u32| {
-        let service = json!({ "service_type": "web", "rollout": { "state": "rolling" }, "instances": {}, "behind": behind, "in_flight": 0 });
+        let status = if behind == 0 { "up_to_date" } else { "rolling" };
+        let service = json!({ "service_type": "web", "rollout": { "state": "rolling" }, "status": status,
+            "instances": {}, "behind": behind, "in_flight": 0 });
         Reply::json(&json!({ "services": [service], "unknown_releases": [], "unseen_clusters": [] }))
     };
     let server = FakeServer::start().await;

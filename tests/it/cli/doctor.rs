@@ -108,7 +108,7 @@ async fn a_self_test_that_cannot_start_is_not_checked_and_fails_the_command() {
     let server = healthy_server().await;
     let plumb = Plumb::signed_in(&server).await;
     for (reply, remedy) in [
-        (Reply::problem(404, "not-found", "No such route."), "upgrade the server"),
+        (Reply::problem(500, "internal", "Internal error."), "check its log"),
         (Reply::problem(403, "forbidden", "Not allowed."), "superadmin"),
     ] {
         server.on("POST", "/admin/self-test", [reply]);

@@ -12,7 +12,13 @@ use super::runs::{RUN, run, server_with};
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 
 pub(super) fn workspace(name: &str, status: &str, stale_reason: Option<&str>) -> Value {
-    json!({ "workspace_id": WORKSPACE, "workspace_name": name, "environment": "prod", "region": "eu-west-1",
+    let verdict = match stale_reason.or((status == "unknown").then_some("never checked")) {
+        Some(reason) => json!({ "outcome": "not_checked", "code": "any", "summary": reason }),
+        None => json!({ "outcome": if status == "drifted" { "problem" } else { "confirmed" }, "code": "any",
+            "summary": "Checked.", "examined": { "by": "check", "at": "2020-01-31T13:00:00Z" } }),
+    };
+    json!({ "verdict": verdict, "is_untracked_known": true,
+        "workspace_id": WORKSPACE, "workspace_name": name, "environment": "prod", "region": "eu-west-1",
         "drift_status": status, "stale_reason": stale_reason, "is_checking": false,
         "counts": { "modified": i64::from(status == "drifted"), "deleted": 0, "mismatch": 0, "untracked": 0 } })
 }
@@ -21,9 +27,11 @@ pub(super) fn fleet(workspaces: &[Value]) -> Value {
     let count = |is_match: fn(&Value) -> bool| workspaces.iter().filter(|one| is_match(one)).count();
     json!({ "totals": { "modified": 0, "deleted": 0, "mismatch": 0, "untracked": 0 },
         "workspaces_total": workspaces.len(), "by_workspace": workspaces,
-        "workspaces_drifted": count(|one| one["drift_status"] == "drifted"),
-        "workspaces_unknown": count(|one| one["drift_status"] == "unknown"),
-        "workspaces_stale": count(|one| one["stale_reason"].is_string()),
+        "is_untracked_known": true,
+        "verdict": { "outcome": "not_checked", "summary": "Summary.", "unscheduled": 0,
+            "problem": count(|one| one["verdict"]["outcome"] == "problem"),
+            "confirmed": count(|one| one["verdict"]["outcome"] == "confirmed"),
+            "not_checked": count(|one| one["verdict"]["outcome"] == "not_checked") },
         "workspaces_checking": count(|one| one["is_checking"] == true) })
 }
 
@@ -47,7 +55,7 @@ async fn stale_and_unknown_workspaces_are_not_clean_in_the_table_or_the_csv() {
     let csv = plumb.run(&["drift", "list", "--csv"]).await;
 
     for shown in [&table, &csv] {
-        assert!(shown.code == 0 && !shown.stdout.contains("clean"), "{shown:?}");
+        assert!(shown.code == 0 && !shown.stdout.replace(" 0 clean,", "").contains("clean"), "{shown:?}");
         assert!(shown.stdout.contains("the check failed"), "{shown:?}");
     }
     assert!(csv.stdout.contains(r#""'=old","prod","eu-west-1","stale","0","0","0""#), "{csv:?}");
@@ -68,8 +76,8 @@ async fn a_scan_shows_the_report_and_fails_unless_its_result_was_recorded() {
         ["aws_vpc.b", "tags.team", "Tolerated", "aws_vpc.a", "plumb run changes", "Repair:", "Accept:"];
     for (status, report, code, parts) in [
         ("planned", &drifted, 0, &in_order[..]),
-        ("planned", &stale, 1, &["stale", "an apply overlapped the check"]),
-        ("failed", &stale, 1, &["stale"]),
+        ("planned", &stale, 1, &["not checked", "an apply overlapped the check"]),
+        ("failed", &stale, 1, &["not checked"]),
     ] {
         let server = server_with("drift", &[status]).await;
         server.on(
@@ -108,25 +116,6 @@ async fn a_helm_report_counts_tolerated_differences_and_gives_the_reason_for_eac
 }
 
 #[tokio::test]
-async fn a_fleet_scan_without_workspace_ids_waits_for_checks_in_progress_and_fails_after_a_skip() {
-    let mut checking = workspace("web", "unknown", None);
-    checking["is_checking"] = json!(true);
-    let mut skipped = workspace("new", "unknown", Some("never applied"));
-    skipped["workspace_id"] = json!(RUN);
-    for (stale_reason, skips, code) in [(None, 0, 0), (Some("the check failed"), 0, 1), (None, 1, 1)] {
-        let server = FakeServer::start().await;
-        let busy = fleet(&[checking.clone(), skipped.clone()]);
-        let done = fleet(&[workspace("web", "drifted", stale_reason), skipped.clone()]);
-        server.on("POST", "/drift/scan", [Reply::status(202, &json!({ "requested": 1, "skipped": skips }))]);
-        server.on("GET", "/drift/summary", [&busy, &busy, &done].map(Reply::json));
-
-        let scanned = Plumb::signed_in(&server).await.run(&["drift", "scan", "--json"]).await;
-
-        assert_eq!((scanned.code, scanned.json()), (code, done), "{scanned:?}");
-    }
-}
-
-#[tokio::test]
 async fn a_fleet_scan_waits_for_exactly_the_requested_workspaces_even_if_a_check_has_already_failed() {
     let mut unrelated = workspace("other", "unknown", None);
     unrelated["workspace_id"] = json!(RUN);
@@ -136,7 +125,8 @@ async fn a_fleet_scan_waits_for_exactly_the_requested_workspaces_even_if_a_check
     let [busy, clean, failed] =
         [checking, workspace("web", "clean", None), workspace("web", "clean", Some("the check failed"))]
             .map(|web| fleet(&[web, unrelated.clone()]));
-    let started = json!({ "requested": 1, "skipped": 0, "workspace_ids": [WORKSPACE] });
+    let started = json!({ "requested": 1, "skipped": 0, "workspace_ids": [WORKSPACE],
+        "skipped_workspaces": [], "requested_at": "2020-01-31T12:00:00Z" });
     for (first, last, code) in [(&failed, &failed, 1), (&busy, &failed, 1), (&busy, &clean, 0)] {
         let server = FakeServer::start().await;
         server.on("POST", "/drift/scan", [Reply::status(202, &started)]);

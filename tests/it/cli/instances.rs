@@ -273,7 +273,7 @@ async fn attention_is_shown_with_its_remedy_wherever_the_instance_is() {
         (&["instance", "status", ID][..], "Attention"),
         (&["instance", "list"], "shop red web"),
         (&["fleet", "status"], "web left behind 0 2 (1 held)"),
-        (&["status"], "No workspace needs attention. Instances that need attention blue/shop:"),
+        (&["status"], "Workspaces: 1 in_sync Instances that need attention blue/shop:"),
     ] {
         let ran = plumb.run(words).await;
         let text = ran.stdout.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -1,4 +1,4 @@
-//! Names and short IDs, in output and in arguments. Other tests' servers have no names, as up to 0.2.0.
+//! Names and short IDs, in output and in arguments. Other tests' servers have no names.
 
 use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
@@ -92,9 +92,6 @@ async fn arguments_and_flags_accept_a_short_id() {
 async fn a_short_id_without_exactly_one_match_does_nothing() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
-    let older = plumb.run(&["reject", SHORT]).await;
-    assert!(older.code == 2 && older.stderr.contains("specify the full ID"), "{older:?}");
-
     for (kind, ids, code, parts) in
         [("run", &[RUN, TWIN][..], 2, [RUN, TWIN]), ("instance", &[RUN], 1, ["no run", SHORT])]
     {

@@ -132,6 +132,50 @@ async fn an_action_is_repeated_while_lambda_throttles_it() {
 }
 
 #[tokio::test]
+async fn after_a_500_of_api_gateway_only_reads_and_requests_with_a_key_are_repeated() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let failed = || {
+        Reply::status(500, &json!({ "message": "Internal Server Error" })).header("apigw-requestid", "Ab1=")
+    };
+    let cancel = format!("/runs/{RUN}/cancel");
+    server.on("GET", "/sessions", [failed(), Reply::json(&json!({ "items": [] }))]);
+    server.on("POST", "/business-units", [failed(), Reply::status(201, &json!({ "slug": "search" }))]);
+    server.on("POST", &cancel, [failed()]);
+
+    let listed = plumb.run(&["--json", "session", "list"]).await;
+    let created = plumb.run(&["--json", "business-unit", "create", "search"]).await;
+    let cancelled = plumb.run(&["run", "cancel", RUN]).await;
+
+    assert_eq!((listed.code, created.code), (0, 0), "{listed:?} {created:?}");
+    assert_eq!((cancelled.code, server.asked("POST", &cancel).len()), (1, 1), "{cancelled:?}");
+    assert!(cancelled.stderr.contains("whether the command took effect"), "{cancelled:?}");
+}
+
+#[tokio::test]
+async fn an_unknown_route_or_field_names_both_versions_if_they_differ() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let own = env!("CARGO_PKG_VERSION");
+    for (reply, version, is_named) in [
+        (Reply::problem(404, "not-found", "The path was not found."), "99.0.0", true),
+        (Reply::problem(405, "method-not-allowed", "Not this method."), "99.0.0", true),
+        (Reply::problem(422, "invalid-field", "`query`: unknown field `limit`."), "99.0.0", true),
+        (Reply::unchecked(&json!({ "renamed": [] })), "99.0.0", true),
+        (Reply::problem(404, "not-found", "The path was not found."), own, false),
+        (Reply::problem(403, "forbidden", "Not allowed."), "99.0.0", false),
+    ] {
+        server.on("GET", "/server-info", [Reply::json(&json!({ "version": version }))]);
+        server.on("GET", "/rules", [reply]);
+
+        let ran = plumb.run(&["rule", "list"]).await;
+
+        let both = format!("plumb {own}, and the server is {version}");
+        assert_eq!((ran.code, ran.stderr.contains(&both)), (1, is_named), "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_repetition_waits_for_the_first_sending_of_its_key() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -57,22 +57,6 @@ async fn a_workspace_leads_with_its_status_and_ends_with_its_rules() {
 }
 
 #[tokio::test]
-async fn an_older_server_shows_its_health_or_is_called_too_old() {
-    let health =
-        json!({ "status": "attention", "reasons": [{ "code": "drifted", "summary": "It differs." }] });
-    let (server, plumb) = serving(json!({ "health": health })).await;
-
-    expect(&plumb, "workspace list", 0, "drifted It differs.").await;
-    expect(&plumb, "workspace show web", 0, "status drifted: It differs.").await;
-    for line in ["rule list", "rule list web", "approval-rule show two", "exception list"] {
-        expect(&plumb, line, 1, "this server is too old").await;
-    }
-    let unknown = json!({ "type": "urn:plumbline:problem:invalid-field", "field": "query" });
-    server.on("GET", "/workspaces", [Reply::status(422, &unknown)]);
-    expect(&plumb, "workspace list --locked", 1, "this server is too old").await;
-}
-
-#[tokio::test]
 async fn the_status_filter_takes_every_status_of_the_server() {
     let (_server, plumb) = serving(json!({})).await;
     let document = serde_json::to_value(plumbline_api::openapi::document()).unwrap();

@@ -128,12 +128,10 @@ async fn whoami_describes_an_api_key() {
     let server = FakeServer::start().await;
     let plumb = Plumb::new(&server.url());
     let whoami = async || plumb.command(&["whoami"]).env("PLUMB_API_KEY", "key").output().await.unwrap();
-    let older = whoami().await;
     let key = json!({ "name": "agent", "capability": "plan", "business_unit": "pay" });
     server.on("GET", "/api-keys/current", [Reply::json(&key)]);
 
     let text = String::from_utf8(whoami().await.stdout).unwrap();
 
     assert!(["API key agent", "plan", "pay"].iter().all(|part| text.contains(part)), "{text}");
-    assert!(String::from_utf8_lossy(&older.stderr).contains("too old"), "{older:?}");
 }

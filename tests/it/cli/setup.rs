@@ -92,7 +92,7 @@ async fn access_beyond_the_file_is_a_difference_and_an_apply_without_changes_is_
     let applied = plumb.run(&["setup", "apply", "--overwrite", path.to_str().unwrap(), "--yes"]).await;
 
     assert!(compared.code == 4 && !compared.stdout.contains("no changes"), "{compared:?}");
-    assert_eq!(server.asked("POST", "/setup/diff")[0].body.get("overwrite"), None, "older servers refuse it");
+    assert_eq!(server.asked("POST", "/setup/diff")[0].body.get("overwrite"), None);
     assert_eq!(server.asked("POST", "/setup/apply")[0].body["overwrite"], true, "{applied:?}");
 }
 

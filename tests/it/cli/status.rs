@@ -10,9 +10,8 @@ const ALL_CLEAR: &str = "Nothing needs attention.";
 /// The overview of a healthy business unit, with these fields replaced.
 pub(super) fn overview(fields: &Value) -> Value {
     let none = json!({ "total": 0, "items": [] });
-    let mut overview = json!({ "health": { "status": "ok", "summary": "No workspace needs attention.", "not_checked": 0 },
-        "attention": none, "awaiting_approval": none, "active": none, "failed": none, "blocked": none, "drifted": none,
-        "halted_rollouts": [] });
+    let mut overview = json!({ "statuses": [{ "code": "in_sync", "count": 1 }], "attention": none,
+        "awaiting_approval": none, "active": none, "halted_rollouts": [], "instances": [], "ending_exceptions": [] });
     overview.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
     overview
 }
@@ -21,13 +20,10 @@ pub(super) fn overview(fields: &Value) -> Value {
 async fn anything_waiting_wrong_or_unknown_prevents_the_all_clear() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
-    let health = |status: &str, not_checked: u32| json!({ "status": status, "summary": "Summary.", "not_checked": not_checked });
-    let reasons = json!([
-        { "code": "blocked", "summary": "The workspace is blocked.", "run_id": RUN },
-        { "code": "drifted", "summary": "It drifted." },
-    ]);
-    let web = json!({ "total": 11, "items": [{ "name": "web", "environment": "prod",
-        "health": { "status": "attention", "reasons": reasons } }] });
+    let count = |code: &str| json!([{ "code": code, "count": 3 }]);
+    let status = json!({ "code": "blocked", "reason": "The workspace is blocked.", "run_id": RUN,
+        "others": [{ "code": "drifted", "reason": "It drifted." }] });
+    let web = json!({ "total": 11, "items": [{ "id": RUN, "name": "web", "environment": "prod", "status": status }] });
     let waiting = json!({ "total": 1, "items": [run("apply", "awaiting_approval")] });
     let mut queued = run("apply", "applying");
     queued["waiting"] = json!({ "position": 2, "reason": "at its limit" });
@@ -39,23 +35,19 @@ async fn anything_waiting_wrong_or_unknown_prevents_the_all_clear() {
             &["Awaiting approval (1)", RUN, "+2 ~1 -0", "unknown"][..],
         ),
         (
-            json!({ "health": health("not_checked", 1), "active": active }),
+            json!({ "statuses": count("waiting"), "active": active }),
             0,
             &["WAITING", "at its limit (2 runs ahead)"],
         ),
         (json!({ "halted_rollouts": [{ "service": "db" }] }), 0, &["The rollout of db has halted"]),
-        (json!({ "health": health("not_checked", 3) }), 0, &["Summary.", "Not checked (3)"]),
-        (
-            json!({ "health": health("attention", 2), "attention": web }),
-            0,
-            &["web@prod", "is blocked", "It drifted", "Showing the newest 1.", "Not checked (2)"],
-        ),
-        (json!({ "health": null, "attention": null, "blocked": web }), 0, &["not checked", "Blocked (11)"]),
+        (json!({ "statuses": count("unknown") }), 0, &["3 unknown"]),
+        (json!({ "attention": web }), 0, &["web@prod", "is blocked", "It drifted", "Showing the newest 1."]),
+        (json!({ "statuses": null }), 1, &[]),
         (json!({ "awaiting_approval": null }), 1, &[]),
     ] {
-        // A null stands for a field that an older or a broken server omits.
-        let is_current = !fields.as_object().unwrap().values().any(Value::is_null);
-        let reply = if is_current { Reply::json } else { Reply::unchecked };
+        // A null stands for a field that a broken server omits.
+        let is_complete = !fields.as_object().unwrap().values().any(Value::is_null);
+        let reply = if is_complete { Reply::json } else { Reply::unchecked };
         server.on("GET", "/overview", [reply(&overview(&fields))]);
         let ran = plumb.run(&["status"]).await;
         assert!(ran.code == code && !ran.stdout.contains(ALL_CLEAR), "{fields}: {ran:?}");
@@ -72,8 +64,7 @@ async fn statuses_are_counted_and_approvals_come_first() {
     let plumb = Plumb::signed_in(&server).await;
     let count = |code: &str| json!([{ "code": code, "count": 2 }]);
     let status = json!({ "code": "failed", "reason": "It broke.", "others": [] });
-    let attention =
-        json!({ "total": 1, "items": [{ "name": "web", "environment": "prod", "status": status }] });
+    let attention = json!({ "total": 1, "items": [{ "id": RUN, "name": "web", "environment": "prod", "status": status }] });
     let waiting = json!({ "total": 1, "items": [run("apply", "awaiting_approval")] });
     let ending = json!([{ "id": RUN, "kind": "waiver", "subject": "CKV_1", "ends_soon": true }]);
     for (fields, parts) in [

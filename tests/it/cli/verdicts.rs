@@ -100,6 +100,11 @@ async fn a_declined_confirmation_is_no_success() {
     );
     let service = json!({ "name": "cache", "change": "added", "upgrades": 0, "fields": [] });
     server.on("POST", "/catalog/diff", [Reply::json(&json!({ "version": 1, "services": [service] }))]);
+    server.on(
+        "POST",
+        "/catalog/scans",
+        [Reply::status(202, &json!({ "id": ID, "pending": 0, "groups": [] }))],
+    );
     let catalog = plumb.config().join("catalog.yaml");
     std::fs::write(&catalog, "services: {}").unwrap();
     for arguments in [["instance", "delete", ID], ["catalog", "apply", catalog.to_str().unwrap()]] {

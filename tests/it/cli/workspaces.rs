@@ -372,31 +372,16 @@ async fn schedules_grants_and_auto_apply_rules_are_deleted_with_or_without_yes()
 }
 
 #[tokio::test]
-async fn an_older_server_gets_the_settings_that_it_rejects_at_their_own_routes() {
+async fn a_warning_that_is_also_a_notice_is_printed_once() {
     let server = FakeServer::start().await;
-    let plumb = Plumb::signed_in(&server).await;
-    let (web, path) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}"));
-    let rejection =
-        || Reply::problem(422, "invalid-field", "`uploads`: unknown field `uploads`, expected `name`.");
-    server.on("POST", "/workspaces", [rejection(), Reply::status(201, &web)]);
-    server.on("PUT", &path, [rejection()]);
+    let (mut web, path) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}"));
     server.on("GET", &path, [Reply::json(&web)]);
-    let uploads = format!("{path}/upload-mode");
-    let notice =
-        json!({ "code": "no_plan_role", "severity": "warning", "summary": "no plan role", "count": 1 });
-    let coded = json!({ "warnings": ["no plan role"], "notices": [notice] });
-    server.on("PUT", &uploads, [Reply::json(&json!({ "warnings": ["no plan role"] })), Reply::json(&coded)]);
+    web["warnings"] = json!(["no plan role"]);
+    web["notices"] =
+        json!([{ "code": "no_plan_role", "severity": "warning", "summary": "no plan role", "count": 1 }]);
+    server.on("PUT", &path, [Reply::json(&web)]);
 
-    for line in [
-        "workspace create web --environment prod --uploads plan".to_owned(),
-        format!("workspace update {ID} --uploads apply"),
-    ] {
-        let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
-        assert!(ran.code == 0 && ran.stderr.matches("Warning: no plan role").count() == 1, "{ran:?}");
-    }
+    let ran = Plumb::signed_in(&server).await.run(&["workspace", "update", ID, "--uploads", "apply"]).await;
 
-    let basic = json!({ "name": "web", "environment": "prod", "repo_url": "" });
-    assert_eq!(server.asked("POST", "/workspaces")[1].body, basic);
-    let modes = server.asked("PUT", &uploads).into_iter().map(|asked| asked.body["uploads"].clone());
-    assert_eq!(Vec::from_iter(modes), ["plan", "apply"]);
+    assert!(ran.code == 0 && ran.stderr.matches("Warning: no plan role").count() == 1, "{ran:?}");
 }

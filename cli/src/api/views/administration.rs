@@ -38,6 +38,8 @@ pub(crate) struct User {
     pub is_superadmin: bool,
     pub disabled_at: Option<DateTime<Utc>>,
     #[serde(default)]
+    pub is_suspended: bool,
+    #[serde(default)]
     pub must_change_password: bool,
     pub invite_expires_at: Option<DateTime<Utc>>,
     #[serde(default)]

@@ -18,6 +18,14 @@ pub(crate) struct Repository {
     pub trusted_bots: Vec<String>,
     #[serde(default)]
     pub show_diffs: bool,
+    pub count_reviews: Option<bool>,
+    pub auto_merge: Option<bool>,
+    pub atlantis_commands: Option<bool>,
+    pub required_checks_only: Option<bool>,
+    #[serde(default)]
+    pub non_approving_bots: Vec<String>,
+    pub default_apply_mode: Option<String>,
+    pub webhook_warning: Option<String>,
     pub synced_at: Option<DateTime<Utc>>,
     pub last_error: Option<String>,
     #[serde(default)]
@@ -95,6 +103,7 @@ pub(crate) struct PullRequest {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct PullRequestWorkspace {
+    pub workspace_id: String,
     pub name: String,
     pub environment: String,
     pub plan_run_id: Option<String>,

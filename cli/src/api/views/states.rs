@@ -10,6 +10,8 @@ use super::Locked;
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct StateConsumers {
     pub items: Vec<StateConsumer>,
+    #[serde(default)]
+    pub all_workspaces: bool,
 }
 
 /// One of them.
@@ -89,10 +91,12 @@ impl std::fmt::Debug for StateOutput {
 /// A resource in the index.
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Resource {
+    pub workspace_id: String,
     pub workspace_name: String,
     pub address: String,
     pub resource_id: Option<String>,
     pub arn: Option<String>,
+    pub tainted: Option<bool>,
 }
 
 /// A write that was not accepted and not dropped.

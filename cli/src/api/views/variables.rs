@@ -8,7 +8,7 @@ use serde::Deserialize;
 pub(crate) struct Variable {
     pub id: String,
     pub key: String,
-    /// `terraform` or `env`; absent in responses of older servers.
+    /// `terraform` or `env`.
     pub category: Option<String>,
     pub value: Option<String>,
     pub masked_tail: Option<String>,
@@ -46,13 +46,15 @@ pub(crate) struct Effective {
     pub fits: bool,
     pub pinned: Option<bool>,
     pub removed_at: Option<DateTime<Utc>>,
+    #[serde(default)]
+    pub copies: Vec<String>,
 }
 
 /// One of them.
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct EffectiveVariable {
     pub key: String,
-    /// `terraform` or `env`; absent in responses of older servers.
+    /// `terraform` or `env`.
     pub category: Option<String>,
     pub value: Option<String>,
     pub masked_tail: Option<String>,

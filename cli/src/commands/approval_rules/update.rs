@@ -77,7 +77,7 @@ pub(super) async fn run(app: &App, args: UpdateArgs) -> anyhow::Result<Outcome> 
     let rule: ApprovalRule = seen.read()?;
     let (added, removed) = (user_ids(app, &args.add_user).await?, user_ids(app, &args.remove_user).await?);
     for (user, id) in args.remove_user.iter().zip(&removed) {
-        ensure!(lists(rule.users(), id), "approval rule {} does not name the user {user}", rule.name);
+        ensure!(lists(&rule.users, id), "approval rule {} does not name the user {user}", rule.name);
     }
     for team in &args.remove_team {
         let known = if rule.teams.is_empty() { "none".to_owned() } else { rule.teams.join(", ") };
@@ -88,8 +88,8 @@ pub(super) async fn run(app: &App, args: UpdateArgs) -> anyhow::Result<Outcome> 
         );
     }
     let teams = edited(&rule.teams, &args.add_team, &args.remove_team);
-    let users = edited(rule.users(), &added, &removed);
-    let has_approvers = !rule.teams.is_empty() || !rule.users().is_empty();
+    let users = edited(&rule.users, &added, &removed);
+    let has_approvers = !rule.teams.is_empty() || !rule.users.is_empty();
     if has_approvers && teams.is_empty() && users.is_empty() {
         return Err(Usage::error(
             "without teams and users, the rule accepts any user who can approve; add another team or user, or use \

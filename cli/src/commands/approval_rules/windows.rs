@@ -28,7 +28,7 @@ pub(crate) struct WindowArgs {
     other_hours: Vec<String>,
 }
 
-/// The window of a stored rule. Older servers neither send nor accept some of it.
+/// The window of a stored rule.
 #[derive(Deserialize, Serialize)]
 pub(crate) struct Hours {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -67,10 +67,6 @@ impl WindowArgs {
 }
 
 impl Hours {
-    pub(crate) fn has_other_hours(&self) -> bool {
-        !self.other_hours.is_empty()
-    }
-
     /// Such as `mon,tue 09:00–17:00, fri 09:00–12:00 UTC`. `None` without a window.
     pub(crate) fn describe(&self) -> Option<String> {
         let Window { period, zone } = self.window.as_ref()?;

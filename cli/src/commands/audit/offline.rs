@@ -62,7 +62,7 @@ pub(crate) fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> 
     } else if is_unsigned {
         screen.print(UNSIGNED)?;
     } else {
-        super::show(&screen, serde_json::from_str::<AuditVerdict>(&document)?, &[])?;
+        super::show(&screen, serde_json::from_str::<AuditVerdict>(&document)?)?;
         if ok && unsigned_entries > 0 {
             screen.print(&format!(
                 "Entries after the checkpoint, which no signature covers: {unsigned_entries}."

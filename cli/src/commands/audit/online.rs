@@ -3,8 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::platform::audit::AcknowledgedRestore;
-use serde::Deserialize;
 use serde_json::Value;
 
 use crate::api::views::AuditVerdict;
@@ -14,16 +12,8 @@ use crate::config;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 
-/// Entries and checkpoints per request. An older server ignores it and verifies the whole log.
+/// Entries and checkpoints per request.
 const PAGE: u32 = 10_000;
-
-#[derive(Deserialize)]
-struct Report {
-    #[serde(flatten)]
-    verdict: AuditVerdict,
-    #[serde(default)]
-    restores: Vec<AcknowledgedRestore>,
-}
 
 pub(crate) async fn verify(app: &App, resume: bool) -> anyhow::Result<Outcome> {
     let file = progress_file(app)?;
@@ -44,7 +34,7 @@ pub(crate) async fn verify(app: &App, resume: bool) -> anyhow::Result<Outcome> {
             .tell("The verification is incomplete. Continue it within 24 hours: plumb audit verify --resume");
     }
     let Some(document) = result? else { return Ok(Outcome::Interrupted) };
-    app.show(&document, |screen, report: Report| super::show(screen, report.verdict, &report.restores))?;
+    app.show(&document, super::show)?;
     Ok(Outcome::of(document.read::<AuditVerdict>()?.ok))
 }
 

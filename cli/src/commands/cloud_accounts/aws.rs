@@ -12,7 +12,6 @@ use super::trust::{self, TrustArgs};
 use crate::api::{given, routes};
 use crate::app::App;
 use crate::commands::clearable;
-use crate::commands::variables::checks::is_unsupported;
 use crate::commands::workspaces::import::rows;
 use crate::failure::Usage;
 use crate::flags::PageArgs;
@@ -215,10 +214,7 @@ pub(super) async fn run(app: &App, command: AwsCommand) -> anyhow::Result<Outcom
 /// Shows an uploaded login with its expiry, instead of its keys.
 async fn show(app: &App, account: &str) -> anyhow::Result<Outcome> {
     let document = AWS.find(app, account).await?;
-    let logins: Value = match app.client.call(routes::LIST_AWS_LOGINS, []).send().await {
-        Err(error) if is_unsupported(&error) => Value::Null,
-        result => result?.read()?,
-    };
+    let logins: Value = app.client.call(routes::LIST_AWS_LOGINS, []).send().await?.read()?;
     app.show(&document, |screen, mut one: Value| {
         if let Some(login) =
             rows(&logins, &["items"]).iter().find(|login| login["account_id"] == one["account_id"])

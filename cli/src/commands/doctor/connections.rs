@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::startup::is_unavailable_to_caller;
 use super::{Check, FAILED};
 use crate::api::views::GitCredential;
-use crate::api::{ApiError, Document, needs_unit, routes};
+use crate::api::{Document, needs_unit, routes};
 use crate::app::App;
 use crate::commands::tasks;
 
@@ -52,13 +52,7 @@ async fn sign_on(app: &App) -> anyhow::Result<Option<String>> {
     }
     let setup: Value = app.client.call(routes::GET_SIGN_ON_SETUP, []).send().await?.read()?;
     let body = json!({ "ticket": setup["check_ticket"] });
-    let checked = app.client.anonymous_call(routes::CHECK_SIGN_ON, []).body(body).send().await;
-    // A server of release 0.4.0 cannot check its stored settings.
-    let error = checked.as_ref().err().and_then(|error| error.downcast_ref());
-    if matches!(error, Some(ApiError::Problem(problem)) if problem.slug() == "invalid-field") {
-        return Ok(None);
-    }
-    checked?;
+    app.client.anonymous_call(routes::CHECK_SIGN_ON, []).body(body).send().await?;
     Ok(Some("the identity provider responds, and does not reject the client".into()))
 }
 

@@ -83,14 +83,10 @@ async fn check_user_lock(app: &App, test: &SelfTest) -> Check {
 /// The self-test could not be started or followed.
 fn refused(error: &anyhow::Error) -> Check {
     let known = error.downcast_ref::<ApiError>();
-    let status = match known {
-        Some(ApiError::Problem(problem)) => problem.status,
-        Some(ApiError::NotPlumbline { status, .. }) => *status,
-        _ => 0,
-    };
-    let remedy = match status {
-        403 => Some("Sign in as a superadmin.".to_owned()),
-        404 | 405 => Some("Servers up to 0.2.0 have no self-test: upgrade the server.".to_owned()),
+    let remedy = match known {
+        Some(ApiError::Problem(problem)) if problem.status == 403 => {
+            Some("Sign in as a superadmin.".to_owned())
+        }
         _ => known.map(ApiError::next_step).filter(|next| !next.is_empty()),
     };
     not_checked("self-test", crate::failure::sentence(error), remedy)

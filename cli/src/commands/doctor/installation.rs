@@ -12,7 +12,7 @@ struct Listed {
     checks: Vec<Check>,
 }
 
-/// Empty if the caller is not a superadmin, or the server is 0.3.0 or older.
+/// Empty if the caller is not a superadmin.
 pub(super) async fn check(app: &App) -> Vec<Check> {
     let response = app.client.call(routes::GET_INSTALLATION_CHECKS, []).send().await;
     match response.and_then(|response| response.read()) {

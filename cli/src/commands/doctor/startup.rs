@@ -17,7 +17,7 @@ struct Startup {
     reason: Option<String>,
 }
 
-/// `None` if there is nothing to judge by: no recent launch, a caller who is no superadmin, or a server up to 0.2.0.
+/// `None` if there is nothing to judge by: no recent launch, or a caller who is no superadmin.
 pub(super) async fn check(app: &App) -> Option<Check> {
     let response = app.client.call(routes::GET_EXECUTOR_STARTUP, []).send().await;
     let Startup { status, reason } = match response.and_then(|response| response.read()) {

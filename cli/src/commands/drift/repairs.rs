@@ -145,7 +145,7 @@ pub(super) fn print(screen: &Screen, workspace: WorkspaceId, repair: &DriftRepai
     Ok(())
 }
 
-/// How to revert the drift of a report. Mismatches alone need the branch's code. Servers up to 0.2.0 have no repairs.
+/// How to revert the drift of a report. Mismatches alone need the branch's code.
 pub(super) fn next_step(report: &WorkspaceDrift, repair: Option<&DriftRepair>) -> String {
     let (workspace, outside) = (report.workspace_id, report.counts.modified + report.counts.deleted);
     let repair = repair.filter(|repair| repair.commit_sha.is_some() || repair.upload_sha256.is_some());

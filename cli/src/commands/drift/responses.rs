@@ -1,4 +1,4 @@
-//! The drift responses of the API. Servers up to 0.2.0 send no verdicts, so those fields are optional.
+//! The drift responses of the API.
 
 use chrono::{DateTime, Utc};
 use plumbline_core::delivery::drift::additions::WorkspaceAdditions;
@@ -15,22 +15,18 @@ use serde::Deserialize;
 pub(super) struct Row {
     #[serde(flatten)]
     pub(super) drift: WorkspaceDrift,
-    pub(super) verdict: Option<DriftVerdict>,
-    pub(super) is_untracked_known: Option<bool>,
+    pub(super) verdict: DriftVerdict,
+    pub(super) is_untracked_known: bool,
 }
 
 impl Row {
-    /// Whether a check has had a usable result since a time. An older server only reveals whether there is a result.
+    /// Whether a check has had a usable result, at or after `since` if that is set.
     pub(super) fn was_checked(&self, since: Option<DateTime<Utc>>) -> bool {
-        let is_new = self.verdict.as_ref().zip(since).is_none_or(|(verdict, since)| {
-            verdict.examined.as_ref().is_some_and(|last| last.by == DriftBasis::Check && last.at >= since)
+        let examined = self.verdict.examined.as_ref();
+        let is_new = since.is_none_or(|since| {
+            examined.is_some_and(|last| last.by == DriftBasis::Check && last.at >= since)
         });
         is_new && self.drift.drift_status != DriftStatus::Unknown && self.drift.stale_reason.is_none()
-    }
-
-    /// The verdict as text.
-    pub(super) fn note(&self) -> Option<&str> {
-        self.verdict.as_ref().map(|verdict| verdict.summary.as_str()).or(self.drift.stale_reason.as_deref())
     }
 }
 
@@ -49,13 +45,10 @@ pub(super) struct Report {
 /// Totals, and one page of workspaces.
 #[derive(Deserialize)]
 pub(super) struct Summary {
-    pub(super) verdict: Option<FleetDriftVerdict>,
+    pub(super) verdict: FleetDriftVerdict,
     pub(super) totals: DriftCounts,
-    pub(super) is_untracked_known: Option<bool>,
+    pub(super) is_untracked_known: bool,
     pub(super) workspaces_total: i64,
-    pub(super) workspaces_drifted: i64,
-    pub(super) workspaces_unknown: i64,
-    pub(super) workspaces_stale: i64,
     pub(super) workspaces_checking: i64,
     pub(super) by_workspace: Vec<Row>,
     pub(super) next_cursor: Option<String>,
@@ -66,7 +59,6 @@ pub(super) struct Summary {
 pub(super) struct Scan {
     #[serde(flatten)]
     pub(super) counts: FleetDriftScan,
-    pub(super) requested_at: Option<DateTime<Utc>>,
-    #[serde(default)]
+    pub(super) requested_at: DateTime<Utc>,
     pub(super) skipped_workspaces: Vec<SkippedWorkspace>,
 }

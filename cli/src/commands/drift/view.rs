@@ -21,35 +21,28 @@ pub(super) const COLUMNS: &[Column<Row>] = &[
     ("modified", |one| optional(counts(&one.drift).map(|counts| counts.modified))),
     ("deleted", |one| optional(counts(&one.drift).map(|counts| counts.deleted))),
     ("mismatch", |one| optional(counts(&one.drift).map(|counts| counts.mismatch))),
-    ("untracked", |one| {
-        optional((one.is_untracked_known != Some(false)).then_some(one.drift.counts.untracked))
-    }),
+    ("untracked", |one| optional(one.is_untracked_known.then_some(one.drift.counts.untracked))),
     ("checked_at", |one| time(one.drift.checked_at)),
     ("run_id", |one| optional(one.drift.run_id)),
     ("stale_reason", |one| optional(one.drift.stale_reason.as_ref())),
-    ("verdict", |one| optional(one.verdict.as_ref().map(|verdict| verdict.outcome))),
-    ("verdict_code", |one| optional(one.verdict.as_ref().map(|verdict| &verdict.code))),
-    ("verdict_summary", |one| optional(one.verdict.as_ref().map(|verdict| &verdict.summary))),
-    ("is_untracked_known", |one| optional(one.is_untracked_known)),
+    ("verdict", |one| one.verdict.outcome.to_string()),
+    ("verdict_code", |one| one.verdict.code.clone()),
+    ("verdict_summary", |one| one.verdict.summary.clone()),
+    ("is_untracked_known", |one| one.is_untracked_known.to_string()),
 ];
 
 pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
-    let verdict = summary.verdict.as_ref();
-    let statuses = match verdict {
-        Some(all) => {
-            format!("{} drifted, {} clean, {} not checked", all.problem, all.confirmed, all.not_checked)
-        }
-        None => format!(
-            "{} drifted, {} unknown, {} stale",
-            summary.workspaces_drifted, summary.workspaces_unknown, summary.workspaces_stale
-        ),
-    };
+    let verdict = &summary.verdict;
+    let statuses = format!(
+        "{} drifted, {} clean, {} not checked",
+        verdict.problem, verdict.confirmed, verdict.not_checked
+    );
     let (total, checking) = (summary.workspaces_total, summary.workspaces_checking);
     screen.print(&facts(&[
-        ("summary", verdict.map(|all| all.summary.clone())),
+        ("summary", Some(verdict.summary.clone())),
         ("workspaces", Some(format!("{total} total, {statuses}, {checking} being checked"))),
         ("resources", Some(totals(summary.totals, summary.is_untracked_known))),
-        ("schedule", verdict.and_then(|all| all.schedule_notice.clone())),
+        ("schedule", verdict.schedule_notice.clone()),
     ]))?;
     screen.print("")?;
     let headers = [
@@ -67,7 +60,6 @@ pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
     for row in &summary.by_workspace {
         let workspace = &row.drift;
         let count = |number: i64| counts(workspace).map_or_else(|| "-".into(), |_| number.to_string());
-        let is_known = row.is_untracked_known != Some(false);
         table.row([
             workspace.workspace_name.clone(),
             workspace.environment.clone(),
@@ -75,15 +67,13 @@ pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
             count(workspace.counts.modified),
             count(workspace.counts.deleted),
             count(workspace.counts.mismatch),
-            if is_known { workspace.counts.untracked.to_string() } else { "-".into() },
+            if row.is_untracked_known { workspace.counts.untracked.to_string() } else { "-".into() },
             ago(checked_at(row), now),
-            optional(row.note()),
+            row.verdict.summary.clone(),
         ]);
     }
     table.print(screen, "No matching workspaces.", summary.next_cursor.as_deref())?;
-    let has_unchecked =
-        verdict.map_or(summary.workspaces_unknown + summary.workspaces_stale > 0, |all| all.not_checked > 0);
-    if has_unchecked && checking == 0 {
+    if verdict.not_checked > 0 && checking == 0 {
         screen.tell("Workspaces without a current check may have drift. Check them: plumb drift scan");
     }
     Ok(())
@@ -93,10 +83,7 @@ pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
     let Report { row, resources, is_truncated, additions, repair } = report;
     let has_additions = additions.items.iter().any(|addition| addition.acceptance_id.is_none());
     let workspace = &row.drift;
-    // A verdict has the reason and the age.
-    let stored = |text: Option<String>| text.filter(|_| row.verdict.is_none());
-    let checked = workspace.checked_at.map_or_else(|| "never".into(), |at| ago(Some(at), Utc::now()));
-    let examined = row.verdict.as_ref().and_then(|verdict| verdict.examined.as_ref());
+    let examined = row.verdict.examined.as_ref();
     let (tolerated, drifted): (Vec<_>, Vec<_>) =
         resources.into_iter().partition(|finding| finding.drift_type == DriftType::Tolerated);
     // Tolerated differences have no stored count.
@@ -107,9 +94,7 @@ pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
     screen.print(&facts(&[
         ("workspace", Some(workspace.workspace_name.clone())),
         ("status", Some(status(screen, &row))),
-        ("summary", row.verdict.as_ref().map(|verdict| verdict.summary.clone())),
-        ("stale reason", stored(workspace.stale_reason.clone())),
-        ("checked", stored(Some(checked))),
+        ("summary", Some(row.verdict.summary.clone())),
         ("commit", examined.and_then(|examined| examined.commit_sha.clone())),
         ("code", examined.and_then(|examined| examined.upload_sha256.as_deref()).map(source_uploads::label)),
         ("run", workspace.run_id.map(|id| screen.named(&id.to_string()))),
@@ -174,8 +159,7 @@ fn next_steps(row: &Row, has_additions: bool, revert: String) -> String {
     // An apply does not revert additions.
     let DriftCounts { modified, deleted, mismatch, .. } = workspace.counts;
     let is_drifted = is_drifted && (!has_additions || modified + deleted + mismatch > 0);
-    let is_unchecked =
-        row.verdict.as_ref().is_some_and(|verdict| verdict.outcome == DriftOutcome::NotChecked);
+    let is_unchecked = row.verdict.outcome == DriftOutcome::NotChecked;
     let needs_check = (is_unchecked || !row.was_checked(None)) && !workspace.is_checking;
     let has_untracked = workspace.counts.untracked > 0;
     facts(&[
@@ -197,18 +181,16 @@ fn counts(workspace: &WorkspaceDrift) -> Option<DriftCounts> {
 
 /// An apply is not a check.
 fn checked_at(row: &Row) -> Option<DateTime<Utc>> {
-    let examined = row.verdict.as_ref().and_then(|verdict| verdict.examined.as_ref());
+    let examined = row.verdict.examined.as_ref();
     row.drift.checked_at.filter(|_| examined.is_none_or(|examined| examined.by == DriftBasis::Check))
 }
 
-fn totals(counts: DriftCounts, is_untracked_known: Option<bool>) -> String {
+fn totals(counts: DriftCounts, is_untracked_known: bool) -> String {
     let DriftCounts { modified, deleted, mismatch, untracked } = counts;
-    let untracked = match is_untracked_known {
-        Some(false) => {
-            "unmanaged unknown (no known region, or an incomplete inventory: plumb inventory summary)"
-                .to_owned()
-        }
-        _ => format!("{untracked} unmanaged"),
+    let untracked = if is_untracked_known {
+        format!("{untracked} unmanaged")
+    } else {
+        "unmanaged unknown (no known region, or an incomplete inventory: plumb inventory summary)".to_owned()
     };
     format!("{modified} modified, {deleted} deleted, {mismatch} with unapplied changes, {untracked}")
 }
@@ -225,8 +207,8 @@ fn stored_label(workspace: &WorkspaceDrift) -> (&'static str, Tone) {
 }
 
 fn status(screen: &Screen, row: &Row) -> String {
-    let (word, tone) = match &row.verdict {
-        Some(verdict) if verdict.outcome == DriftOutcome::NotChecked => ("not checked", Tone::Attention),
+    let (word, tone) = match row.verdict.outcome {
+        DriftOutcome::NotChecked => ("not checked", Tone::Attention),
         _ => stored_label(&row.drift),
     };
     format!("{}{}", screen.paint(tone, word), if row.drift.is_checking { ", checking" } else { "" })

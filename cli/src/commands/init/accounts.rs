@@ -12,7 +12,6 @@ use super::source::Source;
 use super::stacks::Stack;
 use crate::api::routes;
 use crate::app::App;
-use crate::commands::variables::checks::is_unsupported;
 use crate::commands::workspaces::import::{rows, text};
 use crate::failure::{Usage, sentence};
 
@@ -120,10 +119,7 @@ impl<'a> Accounts<'a> {
         if wanted.is_empty() || !(is_given || (questions.is_interactive() && !args.store_aws_keys)) {
             return Ok(());
         }
-        let renewable: Value = match app.client.call(routes::LIST_AWS_LOGINS, []).send().await {
-            Err(error) if is_unsupported(&error) && !is_given => return Ok(()),
-            result => result?.read()?,
-        };
+        let renewable: Value = app.client.call(routes::LIST_AWS_LOGINS, []).send().await?.read()?;
         let mut lasting = self.registered("aws").await?.clone();
         lasting.retain(|id| rows(&renewable, &["items"]).iter().all(|login| login["account_id"] != *id));
         let (mut offered, mut kept) = (BTreeMap::new(), BTreeSet::new());

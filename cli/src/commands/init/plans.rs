@@ -7,7 +7,6 @@ use super::stacks::{Omission, Stack};
 use crate::api::routes;
 use crate::app::App;
 use crate::commands::runs::{self, Follow, Logs};
-use crate::commands::variables::checks::is_unsupported;
 use crate::commands::workspaces::import::{rows, text};
 use crate::commands::workspaces::verdicts;
 
@@ -41,14 +40,11 @@ pub(super) async fn run(app: &App, mut pending: Vec<&Stack>) -> anyhow::Result<O
     Ok(Some(plans))
 }
 
-/// The server's verdicts, followed by the stacks that were left out. Servers up to 0.4.0 have none.
+/// The server's verdicts, followed by the stacks that were left out.
 pub(super) async fn verdicts(app: &App, stacks: &[Stack]) -> anyhow::Result<Vec<Value>> {
     let ids =
         stacks.iter().filter(|stack| stack.omission.is_none()).filter_map(|stack| stack.workspace_id.clone());
-    let mut all = match verdicts::load(app, &Vec::from_iter(ids)).await {
-        Err(error) if is_unsupported(&error) => Vec::new(),
-        result => result?,
-    };
+    let mut all = verdicts::load(app, &Vec::from_iter(ids)).await?;
     all.extend(stacks.iter().filter_map(|stack| {
         let (status, reason) = match stack.omission? {
             Omission::Absent => ("new", "its backend has no state. To import it anyway, pass --include-new"),
@@ -91,12 +87,6 @@ pub(super) fn next_steps(verdicts: &[Value]) -> Vec<String> {
 
 /// Returns the run's ID.
 async fn start(app: &App, workspace_id: &str) -> anyhow::Result<String> {
-    let started = match app.client.call(routes::PLAN_BASELINE, [workspace_id]).creates(None).send().await {
-        Err(error) if is_unsupported(&error) => {
-            let body = json!({ "workspace_id": workspace_id, "command": "plan" });
-            app.client.call(routes::TRIGGER_RUN, []).body(body).creates(None).send().await
-        }
-        result => result,
-    };
-    Ok(text(&started?.read()?, "id"))
+    let started = app.client.call(routes::PLAN_BASELINE, [workspace_id]).creates(None).send().await?;
+    Ok(text(&started.read()?, "id"))
 }

@@ -147,14 +147,9 @@ fn imported(mut candidate: Value, workspace: &Existing) -> Stack {
 
 fn check(stack: &Stack, source: &Source) -> anyhow::Result<()> {
     let (path, url) = (&stack.path, source.url.as_str());
-    if stack.is_imported() {
-        anyhow::ensure!(
-            stack.workspace_id.is_some() || stack.candidate["kind"] != "terraform",
-            "this server is too old for `plumb init`; continue with `plumb run plan {}`",
-            stack.name
-        );
-    } else if let Some(other) =
-        source.existing.iter().find(|one| one.tf_working_dir == *path && one.repo_url != url)
+    if !stack.is_imported()
+        && let Some(other) =
+            source.existing.iter().find(|one| one.tf_working_dir == *path && one.repo_url != url)
     {
         anyhow::bail!(
             "{path} is imported from another URL of this repository, and would get a second workspace. Use one URL: \

@@ -19,7 +19,6 @@ use super::{InitArgs, local_states};
 use crate::api::routes;
 use crate::app::App;
 use crate::commands::tfstates::find_current;
-use crate::commands::variables::checks::is_unsupported;
 use crate::commands::workspaces::files::{self, StoredFile};
 use crate::commands::workspaces::import::text;
 
@@ -226,7 +225,7 @@ pub(super) fn ask(
     ask_to_replace(args, questions, stacks)
 }
 
-/// Earlier releases stored the values of ignored files as variables, which override every file.
+/// Workspace variables override the values of every file.
 fn ask_to_replace(args: &InitArgs, questions: &Questions, stacks: &mut [Stack]) -> anyhow::Result<()> {
     let list =
         String::from_iter(stacks.iter().filter(|stack| !stack.uploads.replaced.is_empty()).map(|stack| {
@@ -261,14 +260,7 @@ async fn remove_stored(app: &App, id: &str, stack: &Stack, found: &mut Uploads) 
     if found.files.is_empty() && !is_in_use {
         return Ok(());
     }
-    let stored = match files::list(app, id).await {
-        Err(error) if is_unsupported(&error) => {
-            let warning = "This server is too old to store ignored files; use `plumb var import`.";
-            found.warnings.extend(found.files.drain(..).next().map(|_| warning.into()));
-            return Ok(());
-        }
-        stored => stored?,
-    };
+    let stored = files::list(app, id).await?;
     for StoredFile { path, .. } in
         stored.iter().filter(|file| is_in_use && !directory.join(&file.path).exists())
     {

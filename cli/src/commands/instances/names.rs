@@ -15,7 +15,7 @@ pub(super) async fn find_id(app: &App, text: &str) -> anyhow::Result<Uuid> {
         return Ok(id);
     }
     // A name such as `facade` can also be the end of another instance's ID.
-    let mut found = short_ids::find(app, text, &["instance"]).await?.unwrap_or_default();
+    let mut found = short_ids::find(app, text, &["instance"]).await?;
     for status in [None, Some("deleted")] {
         let call =
             app.client.call(routes::LIST_INSTANCES, []).query("name", Some(text)).query("status", status);

@@ -15,7 +15,7 @@ use crate::output::{Screen, Table, Tone, ago, facts};
 #[derive(Deserialize)]
 pub(crate) struct Instance {
     pub(super) id: String,
-    name: Option<String>,
+    name: String,
     business_unit: Option<String>,
     pub(super) service_type: String,
     pub(super) size: String,
@@ -78,9 +78,8 @@ pub(super) struct Event {
 }
 
 impl Instance {
-    /// The release name, if the server is too old to have names.
     pub(super) fn name(&self) -> &str {
-        self.name.as_deref().unwrap_or(&self.release_name)
+        &self.name
     }
 
     /// The most urgent problem that has one of these codes.

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use super::{Applicability, Enforcement, Shown};
-use crate::api::{ApiError, Page, routes};
+use crate::api::{Page, needs_unit, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
@@ -45,19 +45,13 @@ pub(super) async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
 }
 
 async fn gate(app: &App) -> anyhow::Result<Gate> {
-    let error = match app.client.call(routes::GET_POLICY_GATE, []).send().await {
-        Ok(document) => return document.read(),
-        Err(error) => error,
-    };
-    match error.downcast_ref::<ApiError>() {
-        // Servers up to 0.3.0 do not have the route.
-        Some(ApiError::Problem(problem)) if problem.status == 404 => {}
-        Some(ApiError::Problem(problem)) if problem.slug() == "unit-required" => {
+    match app.client.call(routes::GET_POLICY_GATE, []).send().await {
+        Err(error) if needs_unit(&error) => {
             app.screen.note("For the policy gate and the bundled policies, add --business-unit SLUG.");
+            Ok(Gate::default())
         }
-        _ => return Err(error),
+        response => response?.read(),
     }
-    Ok(Gate::default())
 }
 
 fn row(Shown { policy, applicability, enforcement }: Shown) -> [String; 8] {

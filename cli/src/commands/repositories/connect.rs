@@ -46,7 +46,7 @@ pub(crate) struct ConnectArgs {
     workspaces: Vec<String>,
 }
 
-/// What the first sync found out about diffs in comments. Older servers report neither field.
+/// What the first sync found out about diffs in comments.
 #[derive(Debug, Default, Deserialize)]
 struct Diffs {
     show_diffs: Option<bool>,

@@ -24,7 +24,7 @@ pub(crate) struct ListArgs {
     page: PageArgs,
 }
 
-/// A pull request with the fields that [`PullRequest`] lacks.
+/// The response of `GET /pull-requests/{id}`.
 #[derive(Deserialize)]
 struct Described {
     #[serde(flatten)]
@@ -55,8 +55,6 @@ struct Proposal {
 #[derive(Deserialize)]
 struct ListedRun {
     run_id: String,
-    #[serde(default)]
-    workspace_id: String,
     workspace_name: String,
     role: String,
     status: String,
@@ -116,9 +114,7 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
     let mut table =
         Table::new(&["WORKSPACE", "ENVIRONMENT", "PLAN RUN", "APPLY RUN", "NOTES"]).shrinking("NOTES");
     for workspace in pull.workspaces {
-        // The released view of a workspace has no ID, but its plan is on the list of runs.
-        let plan = runs.iter().find(|run| workspace.plan_run_id.as_ref() == Some(&run.run_id));
-        let is_in = |ids: &[String]| plan.is_some_and(|run| ids.contains(&run.workspace_id));
+        let is_in = |ids: &[String]| ids.contains(&workspace.workspace_id);
         let notes = words(&[
             (is_in(&described.not_applied_workspace_ids), "not applied"),
             (is_in(&described.uncertain_workspace_ids), "possibly not applied"),

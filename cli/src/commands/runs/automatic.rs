@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-/// The fields of a run. Older servers send neither.
+/// The fields of a run.
 #[derive(Deserialize)]
 pub(super) struct Automatic {
     automatic_approval: Option<Approval>,

@@ -3,7 +3,6 @@
 use plumbline_core::formats::effects::{ApplyCommand, Caution};
 use serde::Deserialize;
 
-use super::progress::is_not_found;
 use crate::api::routes;
 use crate::api::views::{Run, Workspace};
 use crate::app::App;
@@ -41,12 +40,7 @@ pub(in crate::commands) async fn above(app: &App, run: &Run, plan: String) -> an
 }
 
 pub(in crate::commands) async fn review(app: &App, run: &Run) -> anyhow::Result<RunReview> {
-    let mut review: RunReview = match app.client.call(routes::GET_RUN_REVIEW, [&run.id]).send().await {
-        Ok(document) => document.read()?,
-        // The server is older. Any other failure must not look like a plan without effects.
-        Err(error) if is_not_found(&error) => RunReview::default(),
-        Err(error) => return Err(error),
-    };
+    let mut review: RunReview = app.client.call(routes::GET_RUN_REVIEW, [&run.id]).send().await?.read()?;
     for undoing in &mut review.undoes {
         undoing.message = app.named(&undoing.message).await;
     }

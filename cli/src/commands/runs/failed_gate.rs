@@ -104,7 +104,7 @@ pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String
 
 /// The way past the policy against deletions that weakens no gate.
 fn allow_destroy(document: &Document) -> Option<String> {
-    let notices = document.read::<Review>().ok()?.notices?;
+    let notices = document.read::<Review>().ok()?.notices;
     let notice = notices.into_iter().find(|notice| notice.action == Some(Action::AllowDestroy))?;
     notice.remedy.as_deref().map(one_line)
 }

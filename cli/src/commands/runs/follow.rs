@@ -52,7 +52,6 @@ struct Seen {
     drained: bool,
     /// The last line if it had no end yet.
     partial: String,
-    warnings: Vec<String>,
 }
 
 /// Tells a slow server from a single slow response, which must not delay the end of a short run.
@@ -211,7 +210,6 @@ impl<'a> Follow<'a> {
         if seen.attempt != step.attempt {
             *seen = Seen { attempt: step.attempt, ..Seen::default() };
         }
-        seen.warnings = step.warnings();
         let before = std::mem::replace(&mut seen.status, step.status.clone());
         let changed = before != step.status;
         if changed && step.status == "running" {
@@ -297,13 +295,10 @@ pub(in crate::commands) async fn until_settled(
         watched = follow.watch() => Some(watched?),
         _ = tokio::signal::ctrl_c() => None,
     };
-    let seen = std::mem::take(&mut follow.seen);
     drop(follow);
     // Repeated beside the result: in the log they have scrolled away.
     let review: Review = watched.as_ref().map(Document::read).transpose()?.unwrap_or_default();
-    if review.notices.is_none() {
-        app.screen.warn_all(seen.into_values().flat_map(|step| step.warnings));
-    } else if let Some(list) = review.list(&app.screen) {
+    if let Some(list) = review.list(&app.screen) {
         app.screen.tell(&list);
     }
     if watched.is_none() {

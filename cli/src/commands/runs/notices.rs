@@ -11,14 +11,13 @@ use crate::output::{Screen, Tone};
 /// Lines of a warning's detail. An error's detail is shown in full.
 const WARNING_LINES_MAX: usize = 8;
 
-/// The fields of `GET /runs/{id}` that [`crate::api::views::Run`] lacks.
+/// The fields of `GET /runs/{id}` that a reviewer sees beside the plan.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(in crate::commands) struct Review {
     id: String,
     error: Option<String>,
-    /// `None` from a server up to 0.2.0.
-    pub(super) notices: Option<Vec<Notice>>,
+    pub(super) notices: Vec<Notice>,
     notices_omitted: u32,
     one_off_variables: Vec<String>,
     options: Value,
@@ -43,8 +42,7 @@ impl Review {
 
     /// The errors and warnings. `None` if there are none.
     pub(super) fn list(&self, screen: &Screen) -> Option<String> {
-        let notices =
-            self.notices.iter().flatten().filter(|notice| screen.json || !self.error_repeats(notice));
+        let notices = self.notices.iter().filter(|notice| screen.json || !self.error_repeats(notice));
         let mut lines: Vec<String> = notices.map(|notice| show(screen, notice)).collect();
         if self.notices_omitted > 0 {
             lines.push(format!("{} more not shown: plumb run logs {}", self.notices_omitted, self.id));
@@ -54,7 +52,7 @@ impl Review {
 
     /// Whether the plan was made from Terragrunt's mock outputs.
     pub(super) fn uses_mock_outputs(&self) -> bool {
-        self.notices.iter().flatten().any(|notice| notice.code == MOCK_OUTPUTS)
+        self.notices.iter().any(|notice| notice.code == MOCK_OUTPUTS)
     }
 
     /// Whether the run's error, which is shown too, has the whole notice and its remedy.

@@ -155,7 +155,7 @@ async fn list_changes(app: &App, run: &Run, depth: Depth) -> anyhow::Result<Stri
     Ok(lines.join("\n"))
 }
 
-/// The line that ends the first page of changes, if more follow. Older servers do not count them.
+/// The line that ends the first page of changes, if more follow.
 pub(super) async fn rest(app: &App, run: &Run, page: &Document) -> anyhow::Result<Option<String>> {
     let page: Value = page.read()?;
     if page["next_cursor"].is_null() {
@@ -179,7 +179,7 @@ fn origins(change: &PlanChange) -> impl Iterator<Item = String> {
 async fn verdict(app: &App, run: &Run) -> anyhow::Result<String> {
     if run.is_clean_drift_check() {
         let review: Review = app.client.call(routes::GET_RUN, [&run.id]).send().await?.read()?;
-        if let Some(doubt) = review.notices.iter().flatten().find(|notice| notice.doubts_plan()) {
+        if let Some(doubt) = review.notices.iter().find(|notice| notice.doubts_plan()) {
             return Ok(format!("Not checked: {}.", doubt.summary.trim_end_matches('.')));
         }
     }

@@ -21,7 +21,7 @@ pub(super) async fn print(app: &App, run: &Run) -> anyhow::Result<()> {
     let call = app.client.call(routes::GET_RUN_PROGRESS, [&run.id]).query("limit", Some(CHANGES_MAX));
     let progress: RunProgress = match call.send().await {
         Ok(document) => document.read()?,
-        // The server is older, or the plan is past its retention.
+        // The plan is past its retention.
         Err(error) if is_not_found(&error) => return Ok(()),
         Err(error) => return Err(error),
     };
@@ -32,7 +32,7 @@ pub(super) async fn print(app: &App, run: &Run) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) fn is_not_found(error: &anyhow::Error) -> bool {
+fn is_not_found(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.status == 404)
 }
 

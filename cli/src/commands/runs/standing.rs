@@ -17,7 +17,6 @@ struct Standing {
     #[serde(default)]
     uncounted: Vec<Vote>,
     rules: Vec<Rule>,
-    /// Older servers send the current rules for every run.
     are_rules_known: Option<bool>,
     missing_after_caller: Option<i16>,
 }
@@ -97,9 +96,7 @@ pub(super) async fn show(app: &App, run: &str) -> anyhow::Result<Outcome> {
         app.screen.print(&given.unwrap_or_else(|| format!("Approvals: {count} (1 required).")))?;
     } else {
         table.print(&app.screen, "", None)?;
-        if found.are_rules_known.is_some() {
-            remarks.extend(as_of_approval(app, run).await?);
-        }
+        remarks.extend(as_of_approval(app, run).await?);
     }
     for remark in remarks {
         app.screen.print(&remark)?;

@@ -19,7 +19,7 @@ use crate::output::{Screen, Table, Tone, ago, bytes, facts, one_line, seconds};
 pub(in crate::commands) const NAMED_FIELDS: &[&str] =
     &["id", "workspace_id", "from_run_id", "reason", "error", "summary", "detail", "remedy"];
 
-/// The names of what a run refers to. Older servers send only IDs.
+/// The names of what a run refers to.
 #[derive(Deserialize)]
 pub(super) struct Names {
     workspace_name: Option<String>,
@@ -287,7 +287,7 @@ pub(super) async fn mocked_ending(app: &App, run: &Run) -> anyhow::Result<String
     Ok(format!("{}\n\n{label} Apply the upstream units, then plan again.", plan(app, run).await?))
 }
 
-/// Why the caller cannot perform an action on the run, as a sentence. Older servers do not report it.
+/// Why the caller cannot perform an action on the run, as a sentence.
 pub(in crate::commands) fn refusal<'a>(run: &'a Value, action: &str) -> Option<&'a str> {
     run["actions"][action]["reason"].as_str()
 }
@@ -387,7 +387,7 @@ pub(super) fn cancelled(run: &Run) -> String {
     }
 }
 
-/// The code of a run's `waiting`. Older servers send none.
+/// The code of a run's `waiting`.
 #[derive(Deserialize)]
 pub(super) struct WaitingCode {
     pub(super) waiting_code: Option<String>,

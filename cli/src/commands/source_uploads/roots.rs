@@ -25,8 +25,7 @@ pub(super) struct Target {
     pub(super) tf_working_dir: String,
     pub(super) tool: Option<String>,
     pub(super) wrapper: Option<String>,
-    /// Servers without uploads do not send it.
-    pub(super) uploads: Option<String>,
+    pub(super) uploads: String,
 }
 
 /// What is uploaded.
@@ -42,15 +41,13 @@ impl Target {
     /// Fails before anything is packed if the server would refuse the run.
     pub(super) fn require_uploads(&self, command: &str) -> anyhow::Result<()> {
         let needed = if command == "plan" { "plan" } else { "apply" };
-        match self.uploads.as_deref() {
-            None => bail!("this server does not accept uncommitted code; upgrade it, or push a branch"),
-            Some(mode) if mode == "apply" || mode == needed => Ok(()),
-            Some(mode) => bail!(
-                "workspace {0} cannot {command} uncommitted code, because its uploads setting is `{mode}`; an admin can \
-                 run: plumb workspace update {0} --uploads {needed}",
-                self.name
-            ),
-        }
+        let Self { name, uploads, .. } = self;
+        ensure!(
+            uploads == "apply" || uploads == needed,
+            "workspace {name} cannot {command} uncommitted code, because its uploads setting is `{uploads}`; an admin can \
+             run: plumb workspace update {name} --uploads {needed}"
+        );
+        Ok(())
     }
 
     /// Whether a file of this name shows that its directory is code of this kind of workspace.

@@ -140,10 +140,10 @@ fn too_much_content_is_refused_before_it_is_read() {
 
 #[test]
 fn the_uploads_setting_limits_the_commands() {
-    let allows = |mode: Option<&str>| {
-        let target = Target { uploads: mode.map(str::to_owned), ..Target::default() };
+    let allows = |mode: &str| {
+        let target = Target { uploads: mode.into(), ..Target::default() };
         ["plan", "apply", "destroy"].map(|command| target.require_uploads(command).is_ok())
     };
-    assert_eq!([allows(None), allows(Some("off"))], [[false; 3]; 2]);
-    assert_eq!([allows(Some("plan")), allows(Some("apply"))], [[true, false, false], [true; 3]]);
+    assert_eq!(allows("off"), [false; 3]);
+    assert_eq!([allows("plan"), allows("apply")], [[true, false, false], [true; 3]]);
 }

@@ -18,9 +18,8 @@ pub(super) async fn check(
     line: &CommandLine,
 ) -> anyhow::Result<bool> {
     let name = &workspace.name;
-    // Older servers do not list permissions, and have no grants.
-    let permissions = settings["permissions"].as_array();
-    let may_read = permissions.is_none_or(|all| all.iter().any(|one| one == READ_STATE));
+    let may_read =
+        settings["permissions"].as_array().is_some_and(|all| all.iter().any(|one| one == READ_STATE));
     anyhow::ensure!(
         may_read || !(line.evaluates() || line.writes_state()),
         "you may not read the state of workspace {name}. Ask an admin for a read_state grant; an API key also \
@@ -39,7 +38,7 @@ pub(super) async fn check(
         );
         return Ok(true);
     }
-    if permissions.is_some() && reads_by_grant(app, workspace).await {
+    if reads_by_grant(app, workspace).await {
         anyhow::ensure!(
             is_plan,
             "your grant lets you read the state of workspace {name}, but not write it. Start a run with `plumb run apply \

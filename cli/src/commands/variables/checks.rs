@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::Owner;
-use crate::api::{ApiError, routes};
+use crate::api::routes;
 use crate::app::App;
 use crate::commands::tasks;
 
@@ -33,7 +33,7 @@ pub(crate) struct Warning {
     pub(crate) message: String,
 }
 
-/// The advice for each item, after the server has read the workspace's code. Servers up to 0.3.0 give none.
+/// The advice for each item, after the server has read the workspace's code.
 pub(crate) async fn check(app: &App, owner: &Owner, items: Vec<Value>) -> anyhow::Result<Vec<Advice>> {
     let (workspace_id, set_id) = match owner {
         Owner::Unit => (None, None),
@@ -42,10 +42,7 @@ pub(crate) async fn check(app: &App, owner: &Owner, items: Vec<Value>) -> anyhow
     };
     let body = json!({ "workspace_id": workspace_id, "variable_set_id": set_id, "items": items });
     let call = app.client.call(routes::CHECK_VARIABLES, []).fields(body);
-    let mut checked: Checked = match call.clone().send().await {
-        Err(error) if is_unsupported(&error) => return Ok(Vec::new()),
-        result => result?.read()?,
-    };
+    let mut checked: Checked = call.clone().send().await?.read()?;
     if let Some(id) = workspace_id.filter(|_| checked.is_code_outdated) {
         match read_code(app, id).await {
             Ok(()) => checked = call.send().await?.read()?,
@@ -66,8 +63,4 @@ async fn read_code(app: &App, id: &str) -> anyhow::Result<()> {
         Some(problem) if code["variables"][0].is_null() => anyhow::bail!("{problem}"),
         _ => Ok(()),
     }
-}
-
-pub(crate) fn is_unsupported(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref::<ApiError>(), Some(ApiError::Problem(problem)) if [404, 405].contains(&problem.status))
 }

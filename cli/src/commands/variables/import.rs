@@ -17,7 +17,7 @@ use crate::failure::Usage;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, confirm};
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 #[command(
     after_help = "Secrets stay secret; credentials and sensitive variables become secret. An error imports nothing.
 

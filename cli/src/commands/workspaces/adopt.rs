@@ -11,7 +11,6 @@ pub(crate) mod plans;
 mod pull;
 mod readers;
 pub(crate) mod report;
-mod workspace;
 
 use std::path::Path;
 
@@ -24,8 +23,7 @@ use serde_json::json;
 use self::checkouts::Checkouts;
 use self::old_state::{Found, Location};
 use self::report::{Item, Report, Status};
-use self::workspace::Workspace;
-use crate::api::views::StateVersion;
+use crate::api::views::{StateVersion, Workspace};
 use crate::api::{Document, StateUpstream, routes};
 use crate::app::App;
 use crate::commands::tfstates::find_current;

@@ -3,11 +3,11 @@
 use chrono::Utc;
 use clap::Args;
 use plumbline_core::state_backend::tfstates::ExternalStateView;
-use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::find::get;
+use crate::api::views::Workspace;
 use crate::api::{given, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -83,46 +83,28 @@ pub(crate) struct AcceptArgs {
     start_empty: bool,
 }
 
-/// What a workspace's document says about its backend. Servers up to 0.2.0 send none of it.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(super) struct KeptBackend {
-    pub(super) backend_config: Vec<String>,
-    pub(super) wrapper: Option<String>,
-    pub(super) terragrunt_version: Option<String>,
-    pub(super) build_command: Option<String>,
-    pub(super) external_state: Option<ExternalStateView>,
-}
-
-impl KeptBackend {
-    /// The lines of `workspace show`. `None` if Plumbline stores the state.
-    pub(super) fn describe(&self, name: &str) -> Option<String> {
-        let state = self.external_state.as_ref()?;
-        let mut lines = vec![match &state.location {
-            Some(location) => format!("kept in {location}"),
-            None => "kept in its own backend, which the first run of the tracked branch pins".to_owned(),
-        }];
-        lines.extend(state.lineage.as_ref().map(|lineage| format!("lineage {lineage}")));
-        lines.extend(state.lineage.as_ref().map(|_| match state.copy_confirmed_at {
-            Some(at) => format!("copy confirmed {}", ago(Some(at), Utc::now())),
-            None => format!("the copy may be outdated; to refresh it: plumb run plan {name}"),
-        }));
-        lines.extend(state.unaccepted.as_ref().map(|found| {
-            let what = if found.is_empty { "no state" } else { "another state" };
-            format!(
-                "found {what} in {}; to accept that: plumb workspace accept-backend {name}",
-                found.location
-            )
-        }));
-        Some(lines.join("\n"))
-    }
+/// The lines of `workspace show`.
+pub(super) fn describe(state: &ExternalStateView, name: &str) -> String {
+    let mut lines = vec![match &state.location {
+        Some(location) => format!("kept in {location}"),
+        None => "kept in its own backend, which the first run of the tracked branch pins".to_owned(),
+    }];
+    lines.extend(state.lineage.as_ref().map(|lineage| format!("lineage {lineage}")));
+    lines.extend(state.lineage.as_ref().map(|_| match state.copy_confirmed_at {
+        Some(at) => format!("copy confirmed {}", ago(Some(at), Utc::now())),
+        None => format!("the copy may be outdated; to refresh it: plumb run plan {name}"),
+    }));
+    lines.extend(state.unaccepted.as_ref().map(|found| {
+        let what = if found.is_empty { "no state" } else { "another state" };
+        format!("found {what} in {}; to accept that: plumb workspace accept-backend {name}", found.location)
+    }));
+    lines.join("\n")
 }
 
 pub(crate) async fn accept(app: &App, args: AcceptArgs) -> anyhow::Result<Outcome> {
     let AcceptArgs { workspace: name, run, start_empty } = args;
-    let current = get(app, &name).await?;
-    let id = current.read::<crate::api::views::Workspace>()?.id;
-    let body = match (run, current.read::<KeptBackend>()?.external_state.and_then(|state| state.unaccepted)) {
+    let Workspace { id, external_state, .. } = get(app, &name).await?.read()?;
+    let body = match (run, external_state.and_then(|state| state.unaccepted)) {
         _ if start_empty => json!({ "start_empty": true }),
         (Some(run), _) => json!({ "run_id": run }),
         (None, Some(found)) => json!({ "run_id": found.run_id }),
@@ -132,8 +114,8 @@ pub(crate) async fn accept(app: &App, args: AcceptArgs) -> anyhow::Result<Outcom
         ),
     };
     let accepted = app.client.call(routes::ACCEPT_BACKEND, [&id]).body(body).send().await?;
-    app.show(&accepted, |screen, kept: KeptBackend| {
-        let state = kept.external_state.unwrap_or_default();
+    app.show(&accepted, |screen, workspace: Workspace| {
+        let state = workspace.external_state.unwrap_or_default();
         screen.print(&match (state.location, state.lineage) {
             (Some(location), Some(lineage)) => {
                 format!("Accepted the state with lineage {lineage} in {location}.")

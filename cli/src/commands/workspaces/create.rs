@@ -56,8 +56,9 @@ pub(super) async fn run(
     if let Ok(Some(kind)) = &kind {
         body.insert("kind".into(), json!(kind));
     }
-    let settings = writes::Settings { basic: body, separate: fields.separate(fields.backend.initial()) };
-    let mut created = writes::create(app, settings).await?;
+    body.extend(fields.backend.initial());
+    let call = app.client.call(routes::CREATE_WORKSPACE, []).body(body.into()).creates(None);
+    let mut created = writes::report(app, call.send().await?)?;
     if let Err(error) = &kind {
         app.screen.warn(&format!(
             "created a Terraform workspace, because the kind could not be detected.\n\

@@ -28,7 +28,7 @@ pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
     })
 }
 
-/// Rejects a wrong name with the list of valid ones, and before an older server has stored the other settings.
+/// Rejects a wrong name with the list of valid ones.
 /// That list lacks the profiles of agents, so only the server checks a workspace in a pool.
 pub(super) async fn require_available(
     app: &App,

@@ -33,14 +33,6 @@ pub(crate) struct ShareArgs {
     all_workspaces: bool,
 }
 
-#[derive(serde::Deserialize)]
-struct Sharing {
-    #[serde(flatten)]
-    consumers: StateConsumers,
-    #[serde(default)]
-    all_workspaces: bool,
-}
-
 pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> {
     let id = find_id(app, &args.workspace).await?;
     let consumers = find_ids(app, &[&args.with[..], &args.add].concat()).await?.unwrap_or_default();
@@ -55,8 +47,8 @@ pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> 
     app.show(&writes::report(app, call.send().await?)?, show)
 }
 
-fn show(screen: &Screen, Sharing { consumers, all_workspaces }: Sharing) -> anyhow::Result<()> {
-    if all_workspaces {
+fn show(screen: &Screen, consumers: StateConsumers) -> anyhow::Result<()> {
+    if consumers.all_workspaces {
         return screen.print("Every workspace of the business unit may read these outputs.");
     }
     let mut table = Table::new(&["WORKSPACE", "ID"]);

@@ -1,56 +1,39 @@
 //! How workspaces look.
 
 use chrono::{DateTime, Utc};
-use plumbline_core::delivery::drift::DriftVerdict;
+use plumbline_core::formats::actions::{Action, Subject};
 use plumbline_core::targets::workspaces::option_table;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::Assessment;
-use crate::api::views::Workspace;
+use crate::api::views::{Condition, Workspace};
 use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
-/// A workspace with the fields that not all servers send.
 #[derive(Deserialize)]
-pub(super) struct Assessed {
+struct WithOptions {
     #[serde(flatten)]
     workspace: Workspace,
-    #[serde(flatten)]
-    assessment: Assessment,
-    drift_verdict: Option<DriftVerdict>,
-    description: Option<String>,
-    executor_profile: Option<String>,
-    pool: Option<String>,
-    uploads: Option<String>,
-    #[serde(flatten)]
-    kept: super::backends::KeptBackend,
-    #[serde(default)]
-    environment_guessed: bool,
-    #[serde(default)]
-    variant: serde_json::Value,
-    #[serde(default)]
-    aws_profiles: std::collections::BTreeMap<String, String>,
-    /// Includes the options that have no field above.
+    /// Includes the options that [`Workspace`] has no field for.
     #[serde(flatten)]
     others: Map<String, Value>,
 }
 
 /// At a terminal, the reason gets the room of the columns that scripts read.
-pub(super) fn table(screen: &Screen, page: Page<Assessed>, empty: &str) -> anyhow::Result<()> {
+pub(super) fn table(screen: &Screen, page: Page<Workspace>, empty: &str) -> anyhow::Result<()> {
     const HEADERS: [&str; 7] = ["ID", "NAME", "ENVIRONMENT", "REGION", "DIRECTORY", "STATUS", "REASON"];
     let columns: &[usize] = if screen.width.is_some() { &[1, 2, 5, 6] } else { &[0, 1, 2, 3, 4, 5, 6] };
     let mut table = Table::new(&Vec::from_iter(columns.iter().map(|at| HEADERS[*at]))).shrinking("REASON");
-    for Assessed { workspace, assessment, environment_guessed, .. } in page.items {
-        let first = assessment.conditions().into_iter().next();
+    for workspace in page.items {
+        let first = workspace.conditions().next().cloned();
         let (status, reason) =
             first.map_or_else(|| ("-".into(), String::new()), |one| (one.code, one.reason));
         let cells = [
             workspace.id,
             workspace.name,
-            workspace.environment + if environment_guessed { " (guess)" } else { "" },
+            workspace.environment + if workspace.environment_guessed { " (guess)" } else { "" },
             workspace.region,
             workspace.tf_working_dir,
             screen.status(&status) + if workspace.locked.is_some() { " (locked)" } else { "" },
@@ -61,23 +44,29 @@ pub(super) fn table(screen: &Screen, page: Page<Assessed>, empty: &str) -> anyho
     table.print(screen, empty, page.next_cursor.as_deref())
 }
 
-/// For a server that sends no verdict.
-fn drift(workspace: &Workspace, status: &str, now: DateTime<Utc>) -> String {
-    let seen = workspace.drift_checked_at.map(|at| format!(" ({})", ago(Some(at), now)));
-    let doubt = if workspace.is_drift_stale { "; may be out of date" } else { "" };
-    format!("{status}{}{doubt}", seen.unwrap_or_default())
+/// The status and its reason, then the command of its action.
+fn condition(screen: &Screen, workspace_id: &str, condition: Condition) -> String {
+    let Condition { code, reason, run_id, action } = condition;
+    let action = action.or(run_id.as_ref().map(|_| Action::ShowRun));
+    let mut subject = Subject::workspace(workspace_id);
+    subject.run = run_id.unwrap_or(subject.run);
+    let next = action.map(|action| format!("\nNext: {}", action.command(&subject))).unwrap_or_default();
+    let separator = if reason.is_empty() { "" } else { ": " };
+    screen.named(&format!("{}{separator}{reason}{next}", screen.status(&code)))
 }
 
 /// Prints one workspace.
 pub(super) async fn show(app: &App, document: &Document) -> anyhow::Result<Outcome> {
-    app.look_up(document, &["id", "run_id", "active_run_id", "summary", "reason"]).await;
+    app.look_up(document, &["id", "run_id", "reason"]).await;
     let mut cluster = None;
     if !app.screen.json
         && let Some(id) = document.read::<Workspace>()?.cluster_id
     {
         cluster = Some(cluster_name(app, &id).await.unwrap_or(id));
     }
-    app.show(document, |screen, assessed: Assessed| screen.print(&describe(app, assessed, cluster)))
+    app.show(document, |screen, WithOptions { workspace, others }| {
+        screen.print(&describe(app, &workspace, &others, cluster))
+    })
 }
 
 /// `None` if the cluster cannot be read, as with a workspace-scoped key.
@@ -87,21 +76,12 @@ async fn cluster_name(app: &App, id: &str) -> Option<String> {
     cluster["name"].as_str().map(str::to_owned)
 }
 
-fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
-    let Assessed {
-        workspace,
-        kept,
-        assessment,
-        environment_guessed,
-        drift_verdict,
-        aws_profiles,
-        executor_profile,
-        pool,
-        uploads,
-        description,
-        variant,
-        others,
-    } = assessed;
+fn describe(
+    app: &App,
+    workspace: &Workspace,
+    others: &Map<String, Value>,
+    cluster: Option<String>,
+) -> String {
     let is_helm = workspace.kind == "helm";
     let terraform_only = |value: Option<String>| value.filter(|_| !is_helm);
     let screen = &app.screen;
@@ -110,29 +90,29 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
     let tool = tool
         .map(|tool| format!("{tool} {}", workspace.tool_version.as_deref().unwrap_or("(newest available)")));
     let tags = Vec::from_iter(workspace.tags.iter().map(|(key, value)| format!("{key}={value}")));
-    let profiles = Vec::from_iter(aws_profiles.iter().map(|(name, account)| format!("{name}={account}")));
-    let [blocked, locked] = holds(screen, &workspace, now);
+    let profiles =
+        Vec::from_iter(workspace.aws_profiles.iter().map(|(name, account)| format!("{name}={account}")));
+    let [blocked, locked] = holds(screen, workspace, now);
     let mut environment = workspace.environment.clone();
-    if environment_guessed {
+    if workspace.environment_guessed {
         let hint = " (a guess; confirm or correct it with plumb workspace update --environment)";
         environment += &screen.paint(Tone::Attention, hint);
     }
     let repository = format!("{} at {}", workspace.repo_url, workspace.repo_ref);
-    let stored_drift = || workspace.drift_status.as_ref().map(|status| drift(&workspace, status, now));
-    let options = Vec::from_iter(options(&others));
-    // The status replaces these facts.
-    let is_older = !assessment.has_status();
-    let mut conditions = assessment.conditions().into_iter().map(|one| one.describe(screen, &workspace.id));
+    let options = Vec::from_iter(options(others));
+    let kept = workspace.external_state.as_ref();
+    let mut conditions = workspace.conditions().map(|one| condition(screen, &workspace.id, one.clone()));
     let mut lines = vec![("workspace", Some(workspace.name.clone())), ("status", conditions.next())];
     lines.extend(conditions.map(|text| ("also", Some(text))));
     lines.extend([
         ("blocked", blocked),
         ("locked", locked),
-        ("drift", drift_verdict.map(|verdict| verdict.summary).or_else(stored_drift).filter(|_| is_older)),
-        ("active run", workspace.active_run_id.as_deref().map(|id| screen.named(id)).filter(|_| is_older)),
         ("id", Some(workspace.id.clone())),
-        ("selected by", variant.is_object().then(|| super::candidates::variant(&variant))),
-        ("description", description),
+        (
+            "selected by",
+            workspace.variant.is_object().then(|| super::candidates::variant(&workspace.variant)),
+        ),
+        ("description", workspace.description.clone()),
         ("kind", Some(workspace.kind.clone())),
         ("cluster", cluster.or_else(|| is_helm.then(|| "none".to_owned()))),
         ("environment", Some(environment)),
@@ -140,26 +120,23 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("account", Some(workspace.aws_account_id.clone()).filter(|id| id != "global")),
         ("AWS profiles", (!profiles.is_empty()).then(|| profiles.join(", "))),
         ("repository", (!workspace.repo_url.is_empty()).then_some(repository)),
-        ("uploads", uploads.filter(|mode| mode != "off")),
+        ("uploads", workspace.uploads.clone().filter(|mode| mode != "off")),
         ("directory", Some(workspace.tf_working_dir.clone())),
         ("var files", (!workspace.var_files.is_empty()).then(|| workspace.var_files.join(", "))),
         ("terraform.workspace", workspace.terraform_workspace.clone()),
         ("tool", tool),
-        ("agent pool", pool),
-        ("executor profile", executor_profile),
+        ("agent pool", workspace.pool.clone()),
+        ("executor profile", workspace.executor_profile.clone()),
     ]);
     lines.extend(options.iter().map(|(label, value)| (label.as_str(), Some(value.clone()))));
     lines.extend([
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
-        ("wrapper", kept.wrapper.clone()),
-        ("terragrunt version", kept.terragrunt_version.clone()),
-        ("build command", kept.build_command.clone()),
-        ("state", kept.describe(&workspace.name)),
-        ("backend config", Some(kept.backend_config.join(", ")).filter(|all| !all.is_empty())),
-        (
-            "state writes",
-            terraform_only(workspace.state_writes.clone()).filter(|_| kept.external_state.is_none()),
-        ),
+        ("wrapper", workspace.wrapper.clone()),
+        ("terragrunt version", workspace.terragrunt_version.clone()),
+        ("build command", workspace.build_command.clone()),
+        ("state", kept.map(|state| super::backends::describe(state, &workspace.name))),
+        ("backend config", Some(workspace.backend_config.join(", ")).filter(|all| !all.is_empty())),
+        ("state writes", terraform_only(workspace.state_writes.clone()).filter(|_| kept.is_none())),
         ("state backend", terraform_only(workspace.state_backend.clone())),
         ("updated", Some(ago(workspace.updated_at, now))),
         ("url", Some(app.server().workspace_link(&workspace.id))),

@@ -18,7 +18,11 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     vec![
         ("GET /drift/summary", 200, fleet(std::slice::from_ref(&unchecked))),
         ("GET /drift/W", 200, report(unchecked, &[])),
-        ("POST /drift/scan", 202, json!({ "requested": 2, "skipped": 1 })),
+        (
+            "POST /drift/scan",
+            202,
+            json!({ "requested": 2, "skipped": 1, "skipped_workspaces": [], "requested_at": "2020-01-31T12:00:00Z" }),
+        ),
         (
             "POST /drift/W/acceptances",
             201,
@@ -60,16 +64,16 @@ fn drift() -> Vec<Row> {
             "drift list --status unknown --limit 7",
             "GET /drift/summary?drift_status=unknown&limit=7",
             Get("GET /drift/summary"),
-            "workspaces 1 total, 0 drifted, 1 unknown, 1 stale, 0 being checked\n\
+            "summary Summary.\nworkspaces 1 total, 0 drifted, 0 clean, 1 not checked, 0 being checked\n\
              resources 0 modified, 0 deleted, 0 with unapplied changes, 0 unmanaged\n\n\
              WORKSPACE ENVIRONMENT STATUS MODIFIED DELETED MISMATCH UNMANAGED CHECKED NOTE\n\
-             web prod unknown - - - 0 - never applied",
+             web prod not checked - - - 0 - never applied",
         ),
         (
             "drift show W",
             "GET /drift/W",
             Get("GET /drift/W"),
-            "workspace web\nstatus unknown\nstale reason never applied\nchecked never\n\nCheck now: plumb drift scan W",
+            "workspace web\nstatus not checked\nsummary never applied\n\nCheck now: plumb drift scan W",
         ),
         (
             "drift accept W --value tcp* --reason eks",

@@ -20,7 +20,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let rollout = json!({ "state": "halted", "reason": "it does not start" });
     let volume = json!({ "instance_id": id('L'), "service_type": "web", "cluster": "main", "namespace": "services-blue",
         "claim": "data-0", "storage": "1Gi", "retained_at": "2020-01-31T12:00:00Z" });
-    let fleet = json!({ "services": [{ "service_type": "web", "rollout": rollout, "instances": { "ready": 9, "failed": 1 },
+    let fleet = json!({ "services": [{ "service_type": "web", "rollout": rollout, "status": "halted", "instances": { "ready": 9, "failed": 1 },
         "behind": 7, "in_flight": 0, "down": 2 }], "unknown_releases": [], "unseen_clusters": [], "retained_volumes": [volume] });
     let namespace = json!({ "id": id('L'), "cluster": "main", "namespace": "shop", "business_unit": "blue" });
     let preview = json!({ "id": id('L'), "is_pending": false, "version": "1.0.0", "inputs": {},

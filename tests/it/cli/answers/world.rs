@@ -103,7 +103,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
         ("GET /workspaces/W", 200, workspace.clone()),
         ("PUT /workspaces/W", 200, workspace.clone()),
         ("PUT /workspaces/W/aws-profiles", 200, json!({ "aws_profiles": { "dns": "222222222222" } })),
-        ("POST /workspaces/W/backend/accept", 200, json!({ "external_state": { "location": "s3" } })),
+        ("POST /workspaces/W/backend/accept", 200, json!({ "id": id('W'), "name": "web", "external_state": { "location": "s3" } })),
         ("DELETE /workspaces/W", 204, Value::Null),
         ("POST /workspaces/discover", 202, started.clone()),
         ("POST /workspaces/import", 202, started.clone()),

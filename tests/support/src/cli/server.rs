@@ -173,10 +173,10 @@ async fn answer(State(script): State<Arc<Mutex<Script>>>, request: Request) -> R
     let reply = if let Some(violation) = violation {
         Reply::problem(422, "schema-violation", &violation)
     } else if open || known {
-        match script.replies.get_mut(&(parts.method, path)) {
+        match script.replies.get_mut(&(parts.method, path.clone())) {
             Some(replies) if replies.len() > 1 => replies.pop_front().expect("more than one"),
             Some(replies) => replies.front().cloned().unwrap_or_else(|| Reply::empty(204)),
-            None => Reply::problem(404, "not-found", "There is no such thing here."),
+            None => unscripted(&path),
         }
     } else {
         Reply::problem(401, "unauthenticated", "The token is not valid.")
@@ -187,6 +187,17 @@ async fn answer(State(script): State<Arc<Mutex<Script>>>, request: Request) -> R
         response.headers_mut().insert(name, value.parse().expect("a header"));
     }
     response
+}
+
+/// The routes that commands call beside their main request have nothing to report, unless a test scripts them.
+fn unscripted(path: &str) -> Reply {
+    Reply::unchecked(&match path.trim_start_matches("/api/v1") {
+        "/short-ids" | "/aws-logins" => json!({ "items": [] }),
+        "/variables/check" => json!({ "items": [], "is_code_outdated": false }),
+        "/policies/gate" => json!({ "enforcement": { "code": "" }, "bundled": [] }),
+        path if path.starts_with("/runs/") && path.ends_with("/review") => json!({}),
+        _ => return Reply::problem(404, "not-found", "There is no such thing here."),
+    })
 }
 
 /// The `n`th pair of tokens.

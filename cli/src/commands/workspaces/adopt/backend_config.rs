@@ -7,7 +7,7 @@ use plumbline_core::formats::configurations::{Module, backend_file, is_backend_f
 use super::AdoptArgs;
 use super::checkouts::Code;
 use super::old_state::normalize;
-use super::workspace::Workspace;
+use crate::api::views::Workspace;
 use crate::commands::workspaces::candidates;
 
 /// The workspace's own values, or else the file of its variant or var file, followed by those of the command line.

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::AdoptArgs;
 use super::checkouts::Code;
-use super::workspace::Workspace;
+use crate::api::views::Workspace;
 use crate::commands::terraform::find_tool;
 use crate::input::{read_text, utf8_copy};
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::old_state::{Location, normalize};
-use super::workspace::Workspace;
+use crate::api::views::Workspace;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Tone};
 
