@@ -32,7 +32,7 @@ BEGIN
             END;
         END IF;
         -- With 10,000 workspaces, Postgres takes ten times as long to compile the drift summary as to run it, on every
-        -- request. Roles of earlier releases get the setting too, unless an administrator has chosen a value.
+        -- request. Existing roles get the setting too, unless an administrator has chosen a value.
         IF NOT EXISTS (SELECT 1 FROM pg_roles, unnest(rolconfig) AS setting
                        WHERE rolname = wanted.name AND setting LIKE 'jit=%') THEN
             BEGIN
@@ -503,7 +503,7 @@ GRANT SELECT ON run_additions, managed_members, drift_acceptances
 GRANT INSERT, UPDATE, DELETE ON run_additions TO plumbline_callback;
 GRANT INSERT, UPDATE, DELETE ON managed_members TO plumbline_worker, plumbline_reconciler;
 GRANT INSERT, DELETE ON drift_acceptances TO plumbline_api;
--- Whether a workspace has resources that an older executor did not examine.
+-- Whether a workspace has resources that were not examined.
 GRANT SELECT (workspace_id, mode, type) ON resources TO plumbline_callback;
 -- Whether the states that could explain an addition still await their index.
 GRANT SELECT ON state_indexes TO plumbline_callback;

@@ -120,7 +120,7 @@ pub(crate) async fn past_tally(
     let ballots = store::ballots(query, approved.run_id, approved.digest, None).await?;
     let counted = Vec::from_iter(ballots.into_iter().map(|ballot| ballot.vote));
     let (are_rules_known, mut rules) = (recorded.is_some(), recorded.unwrap_or_default());
-    // Releases up to 0.4.0 recorded none. A rule that existed then and was never edited still shows what the run met.
+    // If none were recorded, a rule that existed at the approval and was never edited still shows what the run met.
     if let Some(at) = approved_at.filter(|_| !are_rules_known) {
         let demands = demands(query, approved).await?;
         for (view, state) in demands.views().zip(demands.states(&counted)) {

@@ -51,7 +51,7 @@ pub struct DriftExamined {
     pub by: DriftBasis,
     /// When its plan compared the code with the infrastructure.
     pub at: DateTime<Utc>,
-    /// The run. Null for a result of release 0.1.0.
+    /// The run. Null if it was not recorded.
     pub run_id: Option<RunId>,
     /// The commit that it planned.
     pub commit_sha: Option<String>,

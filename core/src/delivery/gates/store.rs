@@ -80,7 +80,7 @@ pub(super) async fn list_waivers(
         .collect()
 }
 
-// Also ends the copies that releases up to 0.3.0 stored, which would keep the finding waived.
+// Also ends stored duplicates, which would keep the finding waived.
 const END: &str = "
     UPDATE gate_waivers w SET expires_at = plumbline_now()
     FROM gate_waivers o

@@ -49,7 +49,7 @@ pub struct Notice {
     pub workspace: WorkspaceFacts,
     /// To which run.
     pub run: RunFacts,
-    /// What a drift check found. Only `drifted` has it, except when an earlier release queued the notification.
+    /// What a drift check found. Only `drifted` can have it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drift: Option<DriftFacts>,
 }

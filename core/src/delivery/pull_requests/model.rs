@@ -253,7 +253,6 @@ pub struct ForgeLinkCode {
 pub(crate) struct Command {
     pub(crate) verb: Verb,
     /// The values of `-p`, or of `-w` without `-d`: workspace names, patterns or IDs.
-    // The stored name makes a worker of an earlier release fail instead of selecting every workspace.
     #[serde(rename = "workspace")]
     pub(crate) workspaces: Vec<String>,
     /// The values of `-d`, without leading `./` or trailing `/`.

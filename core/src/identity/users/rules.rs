@@ -12,7 +12,7 @@ pub fn normal_email(text: &str) -> Option<String> {
 
 /// The address of a new user; `None` unless the text has exactly one.
 ///
-/// Stricter than [`normal_email`], which must still find the users that earlier releases created.
+/// Stricter than [`normal_email`], which must find every stored user.
 pub(super) fn new_email(text: &str) -> Option<String> {
     let email = normal_email(bare_email(text))?;
     let is_allowed =

@@ -82,8 +82,8 @@ settings! {
     /// If unset, the period for the kind of run applies.
     RUN_ARTIFACT_DAYS: Platform "retention.run_artifact_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
 
-    /// Whether to delete expired runs, unredacted plans and the files of deleted workspaces. In an installation that was
-    /// created by release 0.3.0 or earlier, the default is false.
+    /// Whether to delete expired runs, unredacted plans and the files of deleted workspaces. In an installation that is
+    /// older than this setting, the default is false.
     RETENTION_ENABLED: Platform "retention.enabled", Kind::Bool, Fallback::Bool(true);
     /// Days to keep the state files, plans and logs of a deleted workspace or run, if `retention.enabled` is true.
     DELETED_DAYS: Platform "retention.deleted_days", Kind::Integer { min: 1, max: 36_500 }, Fallback::Integer(7);
@@ -98,8 +98,8 @@ settings! {
     /// Business unit that operates the catalog. The catalog uses its clusters, and its instances are upgraded first.
     CATALOG_BUSINESS_UNIT: Platform "catalog.business_unit", Kind::Text(TextShape::Slug), Fallback::Text("default");
 
-    /// Whether to download AWS's public price lists for cost estimates. In an installation that was created by release 0.5.0 or
-    /// earlier, the default is false.
+    /// Whether to download AWS's public price lists for cost estimates. In an installation that is older than this
+    /// setting, the default is false.
     DOWNLOAD_AWS_PRICES: Platform "prices.download_aws", Kind::Bool, Fallback::Bool(true);
 
     /// Bearer token required to scrape `/metrics`; if unset, metrics cannot be scraped.
@@ -161,7 +161,7 @@ settings! {
     OPA_REPO_DIR: Unit "opa.repo_dir", Kind::Text(TextShape::Directory), Fallback::Text(".");
 
     /// Hours between scheduled drift checks of each workspace; 0 turns them off. Each check uses an executor. In an
-    /// installation that was created by release 0.2.0 or earlier, the default is 0.
+    /// installation that is older than daily checks, the default is 0.
     DRIFT_INTERVAL_HOURS: Unit "drift.interval_hours", Kind::Integer { min: 0, max: 30 * 24 }, Fallback::Integer(24);
     /// Minutes between inventory scans of each cloud account; 0 turns them off. Accounts without stored credentials are
     /// scanned at most daily.

@@ -60,7 +60,7 @@ pub(crate) async fn downloads_aws_prices(query: &impl Query) -> Result<bool, DbE
     store::downloads_aws_prices(query, registry::DOWNLOAD_AWS_PRICES.name).await
 }
 
-/// Whether the installation has opted in to deleting data that release 0.3.0 kept.
+/// The setting `retention.enabled`.
 pub(crate) async fn is_retention_enabled(query: &impl Query, limits: &Limits) -> Result<bool, DbError> {
     Ok(deleted_object_age(query, limits).await?.is_some())
 }

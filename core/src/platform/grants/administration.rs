@@ -119,7 +119,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), GrantError> 
     Ok(tx.commit().await?)
 }
 
-/// Releases up to 0.3.0 stored a grant as often as it was created. A copy would keep the access that a change removes.
+/// A stored duplicate of the grant would keep the access that a change removes.
 async fn delete_copies(tx: &Tx<'_>, ctx: &Ctx, grant: &Grant) -> Result<(), DbError> {
     let (unit, grantee) = (grant.business_unit_id, (grant.team_id, grant.user_id));
     let mut copies = store::identical(tx, unit, grantee, &grant.rights, &grant.selector).await?;

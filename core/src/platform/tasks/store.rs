@@ -28,7 +28,7 @@ pub(super) struct ClaimTerms<'a> {
     pub(super) unit_max: i32,
     pub(super) executors_max: i32,
     pub(super) launches_per_second: f64,
-    /// An agent's pool and profiles. The class is then `agent`, which the released [`TaskClass`] cannot name.
+    /// An agent's pool and profiles. The class is then `agent`, which the API shows as `executor`.
     pub(super) pool: Option<(Uuid, &'a [String])>,
 }
 

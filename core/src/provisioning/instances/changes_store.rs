@@ -86,7 +86,7 @@ const REVERT: &str = "
         kept_version = NULL
     WHERE id = $1 AND ($2 IS NOT NULL OR previous_settings ? 'size')";
 
-/// `false` if no change was in progress. A change that 0.3.0 began has its previous `size` only in its task.
+/// `false` if no change was in progress. `size` is the previous one, if the task has it.
 /// A change that `is_installed` is kept for [`undo_revert`].
 pub(super) async fn revert(
     tx: &Tx<'_>,

@@ -53,7 +53,7 @@ const REQUEST_RECORDS: &str = "
         WHERE id = ANY ($1) AND refresh_at IS NULL AND (live_at IS NULL OR live_at < plumbline_now() - interval '1 day')
         FOR NO KEY UPDATE SKIP LOCKED)";
 
-/// A refresh records the installation of an instance that an earlier release has installed.
+/// A refresh records the installation of an instance that has no such record.
 pub(super) async fn request_records(query: &impl Query, ids: Vec<InstanceId>) -> Result<(), DbError> {
     query.execute(REQUEST_RECORDS, &[&ids]).await.map(drop)
 }

@@ -18,7 +18,7 @@ use crate::targets::workspaces::hidden;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct ModuleOutputs {
     pub(super) names: BTreeSet<String>,
-    /// `None` for the newest one, in an instance that 0.4.0 applied.
+    /// `None` if it was not recorded: the newest one is read.
     pub(super) version_id: Option<StateVersionId>,
 }
 

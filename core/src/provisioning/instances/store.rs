@@ -222,7 +222,7 @@ fn module_outputs(row: &Row, status: InstanceStatus, service: &Service) -> serde
             Ok(ModuleOutputs::default())
         }
         Some(stored) => serde_json::from_value(stored),
-        // A worker of 0.4.0 records none.
+        // Without a record, they are those that the service declares.
         None => Ok(ModuleOutputs {
             names: service.terraform.iter().flat_map(|module| module.outputs.clone()).collect(),
             version_id: None,

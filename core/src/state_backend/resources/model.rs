@@ -49,8 +49,7 @@ pub struct ListedResource {
     /// The resource.
     #[serde(flatten)]
     pub resource: ResourceView,
-    /// Whether the instance is tainted, so that the next apply replaces it. Null if the state was indexed by release 0.2.0
-    /// or earlier.
+    /// Whether the instance is tainted, so that the next apply replaces it. Null if the index did not record it.
     pub tainted: Option<bool>,
 }
 

@@ -11,8 +11,8 @@ use super::{Account, Comment, CommitStatus, ForgeError, ForgePullRequest, PastSt
 use crate::formats::forges::may_be_command;
 use crate::formats::repositories::is_commit_id;
 
-/// Older commands in reviews are not read. Version 0.2.0 ignored such commands, and an upgrade must not run them long
-/// after they were written. This outlasts the longest rate limit pause.
+/// Older commands in reviews are not read, so that none runs long after it was written.
+/// This outlasts the longest rate limit pause.
 const REVIEW_COMMAND_AGE_MAX: TimeDelta = TimeDelta::hours(2);
 
 /// A comment and when other users could first see it.

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use plumbline_core::formats::protocol::Presigned;
 use serde::{Deserialize, Serialize};
 
-/// How to deliver a download. Other parameters are ignored, as they were in release 0.1.0.
+/// How to deliver a download. Other parameters are ignored.
 #[derive(Clone, Copy, Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(super) struct DownloadQuery {

@@ -97,7 +97,7 @@ impl Plan {
         let new = self.record(entry, Some(stored), Some(stored.id()));
         let is_current = |old: &Arc<Record>| {
             let mut old = Record { id: new.id, ..Record::clone(old) };
-            // An earlier release has not recorded the fields that were added since.
+            // A record lacks the fields that were added to its kind after it was written.
             for (name, value) in
                 pairs(&new.fields).filter(|(name, value)| kind.field(name)["default"] == **value)
             {

@@ -43,7 +43,7 @@ fn explanation(one: &UnplannedDirectory) -> String {
         DirectoryKind::Terragrunt => "Terragrunt unit",
     };
     let advice = match (&one.workspace_name, one.commands.first()) {
-        // Its proposed workspace was deleted, or an earlier release has examined it.
+        // Its proposed workspace was deleted, or it was stored with commands instead of a proposal.
         _ if one.is_file || (one.is_new && (one.workspace_id.is_some() || !one.commands.is_empty())) => {
             return "has not been proposed yet.".to_owned();
         }

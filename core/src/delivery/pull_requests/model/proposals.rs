@@ -53,7 +53,7 @@ pub struct StackProposal {
 pub(crate) struct Proposal {
     #[serde(flatten)]
     pub(crate) shown: StackProposal,
-    /// `None` in an addition of a release up to 0.4.0.
+    /// An addition without one gets it at the next sync.
     pub(crate) stack: Option<NewStack>,
     pub(crate) relocation: Option<Relocation>,
     /// A commit with the code of a removed stack.

@@ -330,7 +330,7 @@ impl ReportRow {
         self.notices.notices.iter().any(|notice| notice.code == code)
     }
 
-    /// Whether the stack is removed without a destroy. Up to 0.4.0, every removal was.
+    /// Whether the stack is removed without a destroy. That includes a removal without a proposal.
     pub(crate) fn is_kept(&self) -> bool {
         self.workspace.is_removed
             && self

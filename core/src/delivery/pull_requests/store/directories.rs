@@ -53,7 +53,7 @@ const OF_ALL: &str = "
         SELECT 1 FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
         WHERE l.pull_request_id = p.id AND coalesce(
             w.id::text = found.entry ->> 'workspace_id',
-            -- Releases up to 0.4.0 stored commands instead of the ID.
+            -- An entry with commands has no ID.
             w.tf_working_dir = found.entry ->> 'directory' AND found.entry -> 'commands' <> '[]')))
     ORDER BY p.id, found.number";
 

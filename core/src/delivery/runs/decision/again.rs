@@ -40,7 +40,7 @@ pub(crate) enum ApproverKind {
 pub(crate) struct Standing<'a> {
     /// The original approver with today's votes or limits, or why it can no longer approve anything.
     pub(crate) approver: Result<Approver<'a>, &'a str>,
-    /// `None` if a release up to 0.5.0 stored the approval.
+    /// `None` if the approval did not record them.
     pub(crate) seen: Option<&'a [String]>,
     pub(crate) is_same_plan: bool,
     /// A time window, a freeze or a pause has held the apply.

@@ -80,9 +80,9 @@ pub(crate) struct Plan {
     pub(crate) risk: Option<RiskClass>,
     /// `false` only if the plan is known to be empty.
     pub(crate) has_changes: bool,
-    /// Those of `effects`, or the hooks that an older executor reported otherwise.
+    /// Those of `effects`, or else the hooks that the plan's steps reported.
     pub(crate) commands: Vec<ApplyCommand>,
-    /// `None` if an older executor planned it.
+    /// `None` if they were not recorded.
     pub(crate) effects: Option<Effects>,
     pub(crate) tooling: Tooling,
     pub(crate) estimate: Option<Estimate>,
@@ -192,7 +192,7 @@ pub(crate) enum Deviation {
 pub(crate) enum Tooling {
     /// Terraform or OpenTofu.
     Terraform,
-    /// Older executors do not report side effects.
+    /// `None` if its side effects were not recorded.
     Helm(Option<SideEffects>),
 }
 
@@ -202,6 +202,6 @@ pub(crate) struct Estimate {
     /// Change of the monthly cost.
     pub(crate) delta: Decimal,
     pub(crate) currency: String,
-    /// Changed resources that `delta` covers only in part or not at all. Older executors do not report it.
+    /// Changed resources that `delta` covers only in part or not at all. `None` if it was not recorded.
     pub(crate) unpriced_changes: Option<u64>,
 }

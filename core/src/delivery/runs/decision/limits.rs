@@ -88,7 +88,7 @@ fn check_size(
     }
 }
 
-/// The lowest class that the counts allow. Plans stored by 0.2.0 have `tag_only` for an import or a move that updates tags.
+/// The lowest class that the counts allow. A stored plan can have `tag_only` for an import or a move that updates tags.
 fn least_risk(summary: &PlanSummary) -> RiskClass {
     let classes = [
         (summary.destroy > summary.replace, RiskClass::Destroy),

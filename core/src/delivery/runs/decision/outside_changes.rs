@@ -77,7 +77,7 @@ pub(crate) struct Baseline {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Difference {
-    /// A Helm release, an encrypted state, or a change that a release up to 0.5.0 recorded.
+    /// A Helm release, an encrypted state, or a change that was recorded without its resources.
     #[default]
     Whole,
     /// Why the resources could not be compared.

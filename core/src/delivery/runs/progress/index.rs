@@ -1,6 +1,6 @@
 //! Keeps the derived statuses of a large plan, so that a request reads only its page and the reports that are new.
 //!
-//! Readers maintain the index, so it also covers stored runs and reports written by earlier releases. All entries are
+//! Readers maintain the index, so it also covers runs that were stored without one. All entries are
 //! derived again when the apply as a whole changes, which happens a few times in a run.
 
 use super::rules::{self, Apply, Evidence};

@@ -108,7 +108,7 @@ fn progress(
     if report.error.is_some() && !has_failed_operation && change.deposed.is_none() && writes <= 1 {
         status = Failed;
     }
-    // Executors up to 0.4.0 do not report actions, so a missing report proves nothing.
+    // A stored run may have no reports of actions, so a missing report proves nothing.
     if change.kind == ChangeKind::Invocation && status == NotStarted && apply.has_started {
         status = Unknown;
     }

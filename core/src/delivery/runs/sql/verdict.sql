@@ -5,7 +5,7 @@ SELECT r.id,
     -- An admin chooses by storing a state or by accepting a backend.
     CASE WHEN r.base_state_version_id IS NULL AND NOT EXISTS (SELECT 1 FROM state_pins p WHERE p.workspace_id = w.id)
          THEN w.unmatched_state END AS unmatched_state,
-    -- Runs of releases up to 0.4.0 have no digest.
+    -- A run without a digest is compared by time.
     coalesce(r.settings_md5 <> settings.md5, w.updated_at > r.started_at, false) AS has_other_settings
 FROM settings, workspaces w
 JOIN runs r ON r.id = (

@@ -10,7 +10,7 @@ use crate::formats::ids::RunId;
 use crate::formats::plans::EarlyDiff;
 use crate::platform::db::{DbError, Query, Row};
 
-/// A condition on `runs`. The previous release does not clear the column.
+/// A condition on `runs`.
 macro_rules! has_no_plan_yet {
     () => {
         "status IN ('running', 'planning') AND plan_sha256 IS NULL"

@@ -16,7 +16,7 @@ pub(crate) async fn pin_modes(query: &impl Query, run: RunId, modes: &Value) -> 
     query.execute(PIN_MODES, &[&run, modes]).await.map(drop)
 }
 
-/// The options in a run's `gate_modes`. Releases up to 0.3.0 pinned none.
+/// The options in a run's `gate_modes`, or the defaults if it pinned none.
 pub(super) fn scan_options(row: &Row) -> Result<ScanOptions, DbError> {
     let modes: Option<Value> = row.get("gate_modes");
     let Some(options) = modes.and_then(|modes| modes.get("scan_options").cloned()) else {

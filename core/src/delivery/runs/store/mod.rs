@@ -215,7 +215,7 @@ fn window_wait(row: &Row) -> Option<Waiting> {
 fn gate_results(row: &Row) -> Result<Vec<GateResult>, DbError> {
     let mut results: Vec<GateResult> = serde_json::from_value(row.get("gate_results"))
         .map_err(|_| DbError::Row("runs.gate_results has an invalid format".into()))?;
-    // A server up to 0.2.0 stored these, and did not enforce the scan of a chart.
+    // A stored pass of a chart that was never scanned enforced nothing.
     for result in results.iter_mut().filter(|result| result.is_unscanned_pass()) {
         *result = GateResult { mode: GateMode::Warn, ..result.clone().corrected() };
     }

@@ -1,6 +1,4 @@
 //! The column `runs.options`: the fields of [`RunOptions`] and [`RunSelection`] in one object.
-//!
-//! A server up to 0.4.0 rejects the keys of a selection, so it cannot mistake such a run for a whole one.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

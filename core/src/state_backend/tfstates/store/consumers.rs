@@ -101,7 +101,7 @@ pub(in crate::state_backend::tfstates) async fn set_pinned(
 /// Which version of a workspace an attempt has the sensitive outputs of.
 #[derive(Clone, Copy)]
 pub(in crate::state_backend::tfstates) enum Pinned {
-    /// Its executor is of release 0.2.0 or older, and does not redact them.
+    /// Its executor has not requested them, so it cannot redact them.
     NotAsked,
     Nothing,
     Version(StateVersionId),

@@ -55,7 +55,7 @@ impl Comparison<'_> {
             merge(&mut trigger_paths, &globs(&old.settings.trigger_paths), &new.settings.trigger_paths);
             let (before, after) = (&old.settings, &new.settings);
             let file = after.trigger_paths.last().filter(|_| !after.values.is_empty());
-            // A workspace of an earlier release follows no workflow until its values change.
+            // A workspace without that trigger path follows no workflow until its values change.
             let is_followed = file.is_some_and(|file| stored.trigger_paths.contains(file));
             if before.link != after.link && (is_followed || before.values != after.values)
                 || before.values != after.values && !is_followed

@@ -49,7 +49,7 @@ pub(super) async fn examine_merge(
                     .await;
             unplanned.iter().any(|(_, one)| (one.is_new || one.is_file) && one.ignored_by.is_none())
                 || opted_out.map_err(interrupted)?.iter().any(|one| one.is_retired)
-                // Releases up to 0.4.0 proposed no removals, and stored no stacks.
+                // A stored removal may lack its proposal, and a stored addition its stack.
                 || rows.iter().any(|row| row.is_removed && proposals.iter().all(|one| one.id() != row.workspace_id))
                 || proposals.iter().any(|one| one.is(ProposalKind::Added) && one.stack.is_none())
         }

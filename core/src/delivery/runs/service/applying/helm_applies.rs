@@ -17,7 +17,7 @@ const OBJECTS_MAX: usize = 500;
 /// Helm's limit.
 const RELEASE_NAME_CHARS_MAX: usize = 53;
 
-/// The caller has locked the workspace and the run. Older executors send no summary, so their release is unknown.
+/// The caller has locked the workspace and the run. Without a summary, the release is unknown.
 pub(super) async fn record(tx: &Tx<'_>, run: &Run, summary: Option<&Value>) -> Result<(), DbError> {
     let installed = summary.and_then(release).filter(|_| run.command != RunCommand::Destroy);
     workspaces::releases::set(tx, run.workspace_id, installed.as_ref()).await?;

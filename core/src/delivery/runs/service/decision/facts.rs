@@ -166,7 +166,7 @@ fn plan(run: &Run, workspace: &Workspace, seen: &mut StoredFacts, notices: &[Not
     };
     let commands = match &seen.effects {
         Some(effects) => effects.commands.clone(),
-        // What older executors report instead.
+        // A plan without recorded effects has only the reports of its steps.
         None => {
             let of_unit = notices.iter().any(|notice| notice.code == TERRAGRUNT_HOOK);
             let of_chart = seen.side_effects.is_some_and(|chart| chart.hooks > 0);

@@ -23,7 +23,7 @@ use crate::targets::workspaces;
 /// The effects of a plan beyond its changes, and what speaks against applying it.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct RunReview {
-    /// Whether the plan was examined for commands and cautions. `false` without a plan, or if an older executor planned it.
+    /// Whether the plan was examined for commands and cautions. `false` without a plan, or if its effects were not recorded.
     pub is_examined: bool,
     /// Commands that the apply runs.
     pub commands: Vec<ApplyCommand>,

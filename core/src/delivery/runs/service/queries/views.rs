@@ -26,7 +26,7 @@ pub struct ApprovalStatus {
     /// Approval rules that apply to the plan. For an approved run, the rules and counts at its approval. If empty, one
     /// approval from any user with permission is enough.
     pub rules: Vec<RuleStanding>,
-    /// `false` if the run has no plan to approve and was not approved, or if a release up to 0.4.0 approved it. `rules` may then be incomplete.
+    /// `false` if the run has no plan to approve and was not approved, or if its approval did not record them. `rules` may then be incomplete.
     pub are_rules_known: bool,
     /// The fewest approvals that the rules would still require after the caller's.
     pub missing_after_caller: i16,

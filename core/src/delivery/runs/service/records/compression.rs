@@ -39,7 +39,6 @@ const MARKER: &str = ".gz/";
 pub async fn sweep(deps: &Deps) -> Result<usize, RunError> {
     let conn = deps.db.conn().await?;
     let mut processed = store::discard(&conn, DISCARDS_PER_SWEEP).await?;
-    // Functions of earlier releases, which still run during an upgrade, cannot read a compressed plan.
     if !config::service::is_retention_enabled(&conn, &deps.limits).await? {
         return Ok(processed);
     }

@@ -37,7 +37,7 @@ pub(super) async fn with_remedies(
     Ok(lists)
 }
 
-/// Older releases stored a command with the workspace's name of its time, which another workspace may have taken since.
+/// A remedy without an action has the workspace's name of its time, which another workspace may have taken since.
 async fn note_rename(query: &impl Query, run: RunId, notice: &mut Notice) -> Result<(), DbError> {
     let Some(remedy) = notice.remedy.as_mut().filter(|remedy| remedy.contains("plumb ")) else {
         return Ok(());

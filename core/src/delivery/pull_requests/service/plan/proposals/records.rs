@@ -43,7 +43,7 @@ impl Session<'_, '_> {
             if old.is_some_and(is_same) {
                 continue;
             }
-            // The proposal of an earlier release keeps its plan and approvals.
+            // An addition that only lacked its stack keeps its plan and approvals.
             if !old.is_some_and(|old| old.is(ProposalKind::Added) && old.stack.is_none()) {
                 changed.push(new.workspace_id);
             }
