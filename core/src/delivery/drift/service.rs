@@ -9,6 +9,7 @@ use super::{DriftFleetCounts, DriftReport, DriftSummary, RequestedScan, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunError};
 use crate::formats::ids::WorkspaceId;
+use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
@@ -57,7 +58,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<DriftReport,
 /// Starts a check of one workspace as an ordinary run. Wake the worker after the commit.
 #[plumbline_macros::boxed]
 pub async fn check(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Run, RunError> {
-    runs::service::trigger(tx, deps, ctx, &NewRun::drift_check(id)).await
+    runs::service::trigger(tx, deps, ctx, &NewRun::new(id, RunCommand::Drift)).await
 }
 
 /// Requests a background check of every workspace that can be checked now, regardless of intervals and schedules. Also

@@ -127,8 +127,8 @@ pub async fn issue(
     let slug = business_units::service::find_slug(&conn, unit).await?.unwrap_or_default();
     let branch = runs::service::find_branch(&conn, unit, caller.run_id).await?.unwrap_or_default();
     let placement = runs::service::get_placement(&conn, caller.run_id).await?;
-    let sub = match runs::service::find_extras(&conn, caller.run_id).await? {
-        Some(extras) if extras.source == Source::StateCheck => state_check_subject(unit),
+    let sub = match runs::service::find_stored(&conn, caller.run_id).await? {
+        Some(stored) if stored.run.source() == Source::StateCheck => state_check_subject(unit),
         _ => subject(unit, workspace.id, caller.phase),
     };
     drop(conn);

@@ -10,14 +10,12 @@ use crate::delivery::runs::origin::Source;
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::{LocalRepos, RepoUrl};
-use crate::formats::runs::RunSelection;
 use crate::targets::variables::Pin;
 use crate::targets::workspaces::Workspace;
 
 /// The records that a run's context is built from.
 pub(crate) struct RunContext<'a> {
     pub(crate) run: &'a Run,
-    pub(crate) selection: &'a RunSelection,
     pub(crate) workspace: &'a Workspace,
     pub(crate) unit_slug: &'a str,
     pub(crate) variables: &'a [Pin],
@@ -48,8 +46,8 @@ impl RunContext<'_> {
                 "refresh_only": run.options.refresh_only,
                 "targets": run.options.targets,
                 "replaces": run.options.replace,
-                "excludes": self.selection.exclude,
-                "invokes": self.selection.invoke.as_slice(),
+                "excludes": run.selection.exclude,
+                "invokes": run.selection.invoke.as_slice(),
                 "variables": variables(self.variables),
                 "created_by": created_by
                     .map(|(email, name)| json!({ "email": email, "name": name.as_ref().unwrap_or(email) })),

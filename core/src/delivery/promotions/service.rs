@@ -6,7 +6,7 @@ use serde_json::json;
 use super::rules::{self, Ambiguous, Candidates};
 use super::{Chain, NewPromotion, Promotion, PromotionError, counterparts, store};
 use crate::Deps;
-use crate::delivery::runs::{self, NewRun, Run, RunOptions};
+use crate::delivery::runs::{self, NewRun, Run};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::workspaces::Next;
@@ -188,16 +188,9 @@ async fn plan(
     }
     let message = || format!("Promoted from {}", source.environment);
     let run = NewRun {
-        workspace_id: target.id,
-        command: RunCommand::Apply,
         branch: new.branch.clone().or_else(|| proven.map(|run| run.branch.clone())),
         message: Some(new.message.clone().unwrap_or_else(message)),
-        variables: Vec::new(),
-        auto_approve_if_no_changes: false,
-        auto_approve_skip_apply: false,
-        allow_destroy: false,
-        break_glass: None,
-        options: RunOptions::default(),
+        ..NewRun::new(target.id, RunCommand::Apply)
     };
     Ok(runs::service::trigger_proven(tx, deps, ctx, &run, proven).await?)
 }

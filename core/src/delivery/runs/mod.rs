@@ -35,8 +35,8 @@ pub use crate::targets::variables::RunVariable;
 #[cfg(feature = "store")]
 pub use error::RunError;
 pub use model::{
-    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, RunSearch,
-    Step, StepPhase, Waiting,
+    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, Step,
+    StepPhase, Waiting,
 };
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};

@@ -7,9 +7,12 @@ use serde_json::Value;
 use super::{PlanSummary, RunOptions, RunStatus};
 use crate::delivery::gates::GateResult;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, StateVersionId, UserId, WorkspaceId};
+use crate::formats::ids::{
+    BusinessUnitId, PullRequestId, RunId, SourceUploadId, StateVersionId, UserId, WorkspaceId,
+};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ArtifactKind, RunCommand, StepStatus};
+use crate::formats::runs::RunSelection;
 use crate::formats::text::words;
 use crate::targets::cloud_accounts::UsedCredential;
 use crate::targets::variables::RunVariable;
@@ -37,14 +40,20 @@ pub struct NewRun {
     pub break_glass: Option<String>,
     /// What terraform is asked for beside the command.
     pub options: RunOptions,
+    /// The resources to exclude, or the action to invoke.
+    pub selection: RunSelection,
+    /// Uploaded code to use instead of a branch and a commit.
+    pub upload: Option<SourceUploadId>,
+    /// Whether the run is one of many, or no user requested it, so that its plan is less urgent.
+    pub is_bulk: bool,
 }
 
 impl NewRun {
-    /// A drift check of the tracked branch.
-    pub fn drift_check(workspace_id: WorkspaceId) -> Self {
+    /// A run of the tracked branch, without options.
+    pub fn new(workspace_id: WorkspaceId, command: RunCommand) -> Self {
         Self {
             workspace_id,
-            command: RunCommand::Drift,
+            command,
             branch: None,
             message: None,
             variables: Vec::new(),
@@ -53,6 +62,9 @@ impl NewRun {
             allow_destroy: false,
             break_glass: None,
             options: RunOptions::default(),
+            selection: RunSelection::default(),
+            upload: None,
+            is_bulk: false,
         }
     }
 }
@@ -162,6 +174,12 @@ pub struct Run {
     pub break_glass: Option<BreakGlass>,
     /// Additional Terraform options for the command.
     pub options: RunOptions,
+    /// The excluded resources or the invoked action. Only `GET /runs/{id}` shows it.
+    #[serde(skip)]
+    pub selection: RunSelection,
+    /// Whether the run's deletions are confirmed as intended. Only `GET /runs/{id}` shows it.
+    #[serde(skip)]
+    pub allow_destroy: bool,
     /// Whether the plan has changes. `false` only if the plan is known to be empty.
     pub has_changes: Option<bool>,
     /// Digest that identifies the plan. Send it with the approval to ensure that you approve the plan you reviewed.
@@ -218,30 +236,30 @@ pub struct BreakGlass {
     pub reason: String,
 }
 
-/// Which runs a list shows.
+/// Which runs a list shows. A run must meet all conditions.
 #[derive(Clone, Debug, Default)]
 pub struct RunFilter {
     /// Of one workspace.
     pub workspace_id: Option<WorkspaceId>,
-    /// In one status.
-    pub status: Option<RunStatus>,
-    /// Of one command.
-    pub command: Option<RunCommand>,
-}
-
-/// A [`RunFilter`] with further conditions. A run must meet all of them.
-#[derive(Clone, Debug, Default)]
-pub struct RunSearch {
-    /// Workspace, status and command.
-    pub filter: RunFilter,
     /// In one of these statuses; empty for any.
     pub statuses: Vec<RunStatus>,
+    /// Of one command.
+    pub command: Option<RunCommand>,
     /// With this [`Run::trigger_source`].
     pub trigger: Option<String>,
     /// Started by this user.
     pub triggered_by: Option<UserId>,
     /// For the head of this pull request.
     pub pull_request_id: Option<PullRequestId>,
+    /// Each word starts a word of the message, commit subject, branch or commit ID, or each starts a word of the pull
+    /// request's title.
+    pub text: Option<String>,
+    /// The workspace's current environment.
+    pub environment: Option<String>,
+    /// Created at or after this time.
+    pub from: Option<DateTime<Utc>>,
+    /// Created before this time.
+    pub to: Option<DateTime<Utc>>,
 }
 
 words! {

@@ -38,6 +38,9 @@ pub struct RunView {
     /// What the caller can do with the run now. Only in `GET /runs/{id}`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actions: Option<RunActions>,
+    /// The code of `waiting`. Only `GET /runs/{id}` sets and shows it.
+    #[serde(skip)]
+    pub waiting_code: Option<String>,
 }
 
 /// Estimated change in monthly cost.

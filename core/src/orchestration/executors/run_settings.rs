@@ -22,19 +22,19 @@ use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Runs in the trade's transaction.
 pub(super) async fn add(tx: &Tx<'_>, deps: &Deps, bundle: Bundle) -> Result<Bundle, ExecutorError> {
-    let runs::service::Extras { backend, scan, selection, source, is_in_pool, atlantis_project } =
-        runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
+    let stored = runs::service::find_stored(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
+    let (source, backend) = (stored.run.source(), stored.backend);
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
     let options = workspace.options.clone();
     Ok(Bundle {
         // Terraform plans an invoked action in refresh-only mode.
         early_diff: options.early_diff
-            && selection.invoke.is_none()
+            && stored.run.selection.invoke.is_none()
             && runs::service::early_diffs::is_useful(bundle.command, &bundle.options),
-        scan,
-        selection,
-        is_in_pool,
+        scan: stored.scan_options,
+        selection: stored.run.selection,
+        is_in_pool: stored.pool_id.is_some(),
         workspace_argument: workspaces::lookups::argument(tx, workspace.id).await?,
         state_check: match source {
             Source::StateCheck => Some(state_checks::service::get_request(tx, bundle.run_id).await?),
@@ -58,7 +58,10 @@ pub(super) async fn add(tx: &Tx<'_>, deps: &Deps, bundle: Bundle) -> Result<Bund
             .unmatched_state
             .clone()
             .filter(|_| bundle.phase == RunPhase::Plan && bundle.state.is_none() && !backend.is_external()),
-        atlantis_project: atlantis_project.or(workspace.atlantis_project.clone()),
+        atlantis_project: stored
+            .relocation
+            .and_then(|to| to.atlantis_project)
+            .or(workspace.atlantis_project.clone()),
         is_new_stack: backend.is_external()
             && bundle.terraform.workspace_name.is_some()
             && runs::service::external::pin_new_stack(tx, &bundle).await?,

@@ -13,12 +13,11 @@ use plumbline_core::delivery::runs::notices::{self, RunNotices};
 use plumbline_core::delivery::runs::service::early_diffs::{self, EarlyDiffStatus};
 use plumbline_core::delivery::runs::service::expiry::{self, ExpiredDetails};
 use plumbline_core::delivery::runs::service::review::{self, RunReview};
-use plumbline_core::delivery::runs::service::search::RunQuery;
-use plumbline_core::delivery::runs::service::{StartOptions, watches};
+use plumbline_core::delivery::runs::service::watches;
 use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
 use plumbline_core::delivery::runs::{
-    self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunSearch,
-    RunVariable, RunView, Step,
+    self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunVariable,
+    RunView, Step,
 };
 use plumbline_core::delivery::source_uploads::{self, SourceUpload};
 use plumbline_core::formats::ids::{RunId, SourceUploadId, UserId, WorkspaceId};
@@ -133,14 +132,17 @@ async fn create_run(
             allow_destroy: request.allow_destroy,
             break_glass: request.break_glass,
             options: request.options,
+            selection: request.selection,
+            upload: request.upload_id,
+            is_bulk: request.bulk == Some(true) && request.upload_id.is_none(),
         };
-        let upload = request.upload_id;
-        let mut needs =
-            vec![if upload.is_some() { Operation::Apply } else { runs::service::operation_for(new.command) }];
+        let mut needs = vec![if new.upload.is_some() {
+            Operation::Apply
+        } else {
+            runs::service::operation_for(new.command)
+        }];
         needs.extend((new.command.mutates() && new.auto_approve_if_no_changes).then_some(Operation::Approve));
-        let options =
-            StartOptions { selection: request.selection, upload, is_bulk: request.bulk == Some(true) };
-        let run = runs::service::start(tx, &deps, &ctx, &new, options).await;
+        let run = runs::service::trigger(tx, &deps, &ctx, &new).await;
         let run = run.map_err(|error| naming_rights(error, &needs))?;
         Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
@@ -188,16 +190,19 @@ async fn list_runs(
     Caller(ctx): Caller,
     Query(query): Query<ListRuns>,
 ) -> Result<Json<Page<RunView>>, Problem> {
-    let search = RunSearch {
-        filter: RunFilter { workspace_id: query.workspace_id, status: None, command: query.command },
+    let wanted = RunFilter {
+        workspace_id: query.workspace_id,
+        command: query.command,
         statuses: query.status.unwrap_or_default().0,
         trigger: query.trigger,
         triggered_by: query.triggered_by,
         pull_request_id: query.pull_request_id.map(Into::into),
+        text: query.q,
+        environment: query.environment,
+        from: query.from,
+        to: query.to,
     };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    let wanted =
-        RunQuery { search, text: query.q, environment: query.environment, from: query.from, to: query.to };
     let Page { items, next_cursor } = runs::service::search::list(&deps, &ctx, &wanted, page).await?;
     Ok(Json(Page { items: views(&deps, &ctx, items).await?, next_cursor }))
 }
@@ -257,8 +262,7 @@ async fn get_run(
     if let Some((status, wait)) = query.while_status.zip(query.wait_ms) {
         watches::wait_while(&deps, &ctx, id, &status, std::time::Duration::from_millis(wait.into())).await?;
     }
-    let runs::views::Detailed { view: run, waiting_code, selection, allow_destroy } =
-        runs::views::get_detailed(&deps, &ctx, id).await?;
+    let run = runs::views::get(&deps, &ctx, id).await?;
     let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;
     let upload = if run.run.branch == plumbline_core::formats::uploads::BRANCH {
@@ -267,19 +271,19 @@ async fn get_run(
         None
     };
     let expired = expiry::show(&deps, &run.run).await?;
-    let selection = Some(selection).filter(|selection| !selection.is_empty());
+
     let early_diff = early_diffs::status(&deps, &ctx, &run.run).await?;
     Ok(Json(RunDetail {
+        waiting_code: run.waiting_code.clone(),
+        selection: Some(run.run.selection.clone()).filter(|selection| !selection.is_empty()),
+        allow_destroy: run.run.allow_destroy,
         run,
         early_diff,
         expired,
-        waiting_code,
         notices,
         code,
         target,
         upload,
-        selection,
-        allow_destroy,
     }))
 }
 

@@ -1,4 +1,4 @@
-//! The options that make a run partial, besides those of the released [`RunOptions`], which cannot get more fields.
+//! The `selection` of a run, which the API and the digest of a plan's effect keep apart from its [`RunOptions`].
 
 use serde::{Deserialize, Serialize};
 

@@ -19,7 +19,6 @@ pub use self::applying::touched;
 pub(crate) use self::creation::checks::check_releasable;
 pub use self::creation::copies;
 pub use self::creation::copies::trigger_proven;
-pub use self::creation::{StartOptions, start};
 pub(crate) use self::creation::{bases, batches, ordered, rehearsals, repairs, state_checks};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
@@ -31,11 +30,11 @@ pub(crate) use self::ending::cancellation::{cancel_by, cancel_unless_ended};
 pub use self::ending::{retention, start_waiting, sweeps};
 pub(crate) use self::planning::policy_facts;
 pub use self::planning::{chart_logins, module_credentials, scan_results};
-pub(crate) use self::queries::{Extras, find_all, find_extras, get_placement};
 pub use self::queries::{
     baselines, costs, downloads, find_branch, find_last_applied, find_workspace_of, find_workspace_of_task,
     plans, search, steps, views,
 };
+pub(crate) use self::queries::{find_all, find_stored, get_placement};
 pub use self::queries::{held, review, verdicts, watches};
 pub use self::records::access::operation_for;
 pub use self::records::access::permission_for;

@@ -50,7 +50,6 @@ use crate::formats::ids::{
 };
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ApplyBegun, RunCommand};
-use crate::formats::runs::RunSelection;
 use crate::formats::scans::ScanOptions;
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Query, Row, from_row, word};
@@ -75,11 +74,9 @@ pub(crate) struct StoredRun {
     pub(super) plan_expired: bool,
     /// Whether it is unfinished while runs wait for its workspace.
     pub(super) has_queue: bool,
-    pub(super) allow_destroy: bool,
     pub(super) plans_destroy: bool,
     /// The settings in which the run differs from its workspace.
-    pub(super) relocation: Option<Box<Relocation>>,
-    pub(super) selection: RunSelection,
+    pub(crate) relocation: Option<Box<Relocation>>,
     pub(super) head_ref: Option<String>,
     /// Set if the run uses uploaded code. It then has no commit.
     pub(super) upload_id: Option<SourceUploadId>,
@@ -87,13 +84,13 @@ pub(crate) struct StoredRun {
     /// Pinned when the run was created. `None` is the default profile.
     pub(super) executor_profile: Option<String>,
     /// Pinned when the run was created. `None` is the installation's own launcher.
-    pub(super) pool_id: Option<PoolId>,
+    pub(crate) pool_id: Option<PoolId>,
     /// Pinned when the run was created.
-    pub(super) backend: Backend,
+    pub(crate) backend: Backend,
     /// How the gates were to be asked; `None` before the plan began.
     pub(super) gate_modes: Option<GateModes>,
     /// Pinned with the modes.
-    pub(super) scan_options: ScanOptions,
+    pub(crate) scan_options: ScanOptions,
     /// Set if the run was created through the HCP Terraform API.
     pub(super) remote: Option<RemoteOptions>,
     /// The approved run that this one plans again.
@@ -259,6 +256,8 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         gates: gate_results(row)?,
         break_glass: glass(row),
         options: options,
+        selection: selection,
+        allow_destroy,
         // A class that only a newer program knows is the worst, as is none.
         risk: row.get::<_, Option<&str>>("risk").and_then(RiskClass::parse),
         has_changes,
@@ -289,10 +288,8 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         traceparent: row.get::<_, Option<&str>>("traceparent").and_then(TraceParent::parse),
         plan_expired,
         has_queue,
-        allow_destroy,
         plans_destroy,
         relocation: row.try_get::<_, Option<Json<_>>>("relocation")?.map(|Json(relocation)| relocation),
-        selection: selection,
         head_ref,
         upload_id,
         upload_sha256: digest(row, "upload_sha256"),
@@ -318,7 +315,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
 impl StoredRun {
     /// Whether the run covers every resource and the configuration. The SQL function `is_whole_run` agrees.
     pub(super) fn is_whole(&self) -> bool {
-        !self.selection.is_partial(&self.run.options) && !self.run.options.refresh_only
+        !self.run.selection.is_partial(&self.run.options) && !self.run.options.refresh_only
     }
 
     /// `None` until the plan is there.

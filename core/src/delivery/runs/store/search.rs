@@ -2,31 +2,14 @@
 
 use std::cmp::Reverse;
 
-use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
 use super::{FIND_ALL, stored_run};
-use crate::delivery::runs::{Run, RunSearch, RunStatus};
+use crate::delivery::runs::{Run, RunFilter, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{Conn, DbError, Param, Query, Row};
 use crate::platform::page::PageRequest;
-
-/// A [`RunSearch`] with further conditions. A run must meet all of them.
-#[derive(Clone, Debug, Default)]
-pub struct RunQuery {
-    /// Workspace, statuses, command and origin.
-    pub search: RunSearch,
-    /// Each word starts a word of the message, commit subject, branch or commit ID, or each starts a word of the pull
-    /// request's title.
-    pub text: Option<String>,
-    /// The workspace's current environment.
-    pub environment: Option<String>,
-    /// Created at or after this time.
-    pub from: Option<DateTime<Utc>>,
-    /// Created before this time.
-    pub to: Option<DateTime<Utc>>,
-}
 
 macro_rules! filters {
     () => {
@@ -124,7 +107,7 @@ pub(crate) async fn list(
     conn: &Conn,
     unit: Option<BusinessUnitId>,
     only: Option<Vec<Uuid>>,
-    wanted: &RunQuery,
+    wanted: &RunFilter,
     page: PageRequest,
 ) -> Result<Vec<Run>, DbError> {
     let mut selection = Selection {
@@ -147,10 +130,9 @@ pub(crate) async fn list(
         selection.first = wanted.from.map(|_| first);
         selection.before = page.cursor.into_iter().chain(end).min();
     }
-    let RunSearch { filter, statuses, trigger, triggered_by, pull_request_id } = &wanted.search;
-    let has_status = filter.status.is_some() || !statuses.is_empty();
-    let is_filtered = has_status
-        || filter.command.is_some()
+    let RunFilter { workspace_id, statuses, command, trigger, triggered_by, pull_request_id, .. } = wanted;
+    let is_filtered = !statuses.is_empty()
+        || command.is_some()
         || trigger.is_some()
         || triggered_by.is_some()
         || has_times
@@ -162,7 +144,7 @@ pub(crate) async fn list(
         (true, None) => search_text(conn, selection, limit).await?,
         (true, Some(_)) => selection.ids(conn, SEARCH, None).await?,
         (false, None) if is_filtered => selection.ids(conn, NEWEST, Some(limit)).await?,
-        (false, None) if unit.is_some() && filter.workspace_id.is_none() => {
+        (false, None) if unit.is_some() && workspace_id.is_none() => {
             let before = page.cursor.unwrap_or(Uuid::max());
             return runs(&conn.query(OF_UNIT, &[&unit, &before, &(page.limit + 1)]).await?);
         }
@@ -238,7 +220,7 @@ async fn search_text(conn: &Conn, mut selection: Selection<'_>, limit: usize) ->
 struct Selection<'a> {
     unit: Option<BusinessUnitId>,
     only: Option<Vec<Uuid>>,
-    wanted: &'a RunQuery,
+    wanted: &'a RunFilter,
     /// The range of run IDs, from `first` and below `before`.
     first: Option<Uuid>,
     before: Option<Uuid>,
@@ -254,20 +236,19 @@ impl Selection<'_> {
     }
 
     async fn rows(&self, conn: &Conn, sql: &str, limit: Option<usize>) -> Result<Vec<Row>, DbError> {
-        let search = &self.wanted.search;
+        let search = self.wanted;
         let statuses: Vec<&str> = RunStatus::ALL
             .into_iter()
-            .filter(|status| search.filter.status.is_none_or(|only| only == *status))
             .filter(|status| search.statuses.is_empty() || search.statuses.contains(status))
             .map(RunStatus::as_str)
             .collect();
-        let command = search.filter.command.map(RunCommand::as_str);
+        let command = search.command.map(RunCommand::as_str);
         let limit = limit.and_then(|limit| i64::try_from(limit).ok());
-        let separate = match search.filter.workspace_id {
+        let separate = match search.workspace_id {
             Some(workspace) => Some(vec![workspace.0]),
             None => self.only.clone().filter(|only| only.len() <= SEPARATE_WORKSPACES_MAX),
         };
-        let workspace = search.filter.workspace_id.map(|workspace| workspace.0.to_string());
+        let workspace = search.workspace_id.map(|workspace| workspace.0.to_string());
         let status = statuses.first().copied().filter(|_| statuses.len() == 1);
         let keys: Vec<&str> = [workspace.as_deref(), status, command, search.trigger.as_deref()]
             .into_iter()
@@ -275,7 +256,7 @@ impl Selection<'_> {
             .collect();
         let params: [&dyn Param; 18] = [
             &self.unit,
-            &search.filter.workspace_id,
+            &search.workspace_id,
             &statuses,
             &command,
             &self.before,
@@ -285,9 +266,9 @@ impl Selection<'_> {
             &search.trigger,
             &search.triggered_by,
             &search.pull_request_id,
-            &self.wanted.from,
-            &self.wanted.to,
-            &self.wanted.text,
+            &search.from,
+            &search.to,
+            &search.text,
             &separate,
             &self.candidates,
             &keys,

@@ -47,6 +47,7 @@ fn view(run: Run, row: &Row) -> Result<RunView, DbError> {
         apply_differences,
         is_stale: None,
         actions: None,
+        waiting_code: None,
         ..row
     }))
 }

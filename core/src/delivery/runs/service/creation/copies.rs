@@ -61,13 +61,7 @@ pub async fn promote(
         ..as_asked(tx, deps, &from).await?
     };
     let commit = from.run.commit_sha.as_deref();
-    let origin = Origin {
-        from: Some(id),
-        commit,
-        upload: uploaded::reused(&from),
-        selection: from.selection.clone(),
-        ..Origin::new(Source::Promotion)
-    };
+    let origin = Origin { from: Some(id), commit, ..Origin::new(Source::Promotion) };
     create(tx, deps, ctx, &new, &origin).await
 }
 
@@ -102,13 +96,7 @@ pub async fn repeat(
         let reason = "the original run ended before it resolved a commit".into();
         return Err(RunError::Invalid { field: "at_same_commit".into(), reason });
     }
-    let origin = Origin {
-        from: Some(id),
-        commit,
-        upload: uploaded::reused(&from),
-        selection: from.selection.clone(),
-        ..Origin::new(Source::Repetition)
-    };
+    let origin = Origin { from: Some(id), commit, ..Origin::new(Source::Repetition) };
     create(tx, deps, ctx, &new, &origin).await
 }
 
@@ -124,9 +112,12 @@ async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, 
         variables: variables::all_own(tx, deps, &from.run).await?,
         auto_approve_if_no_changes: from.run.auto_approve_if_no_changes,
         auto_approve_skip_apply: from.run.auto_approve_skip_apply,
-        allow_destroy: from.allow_destroy,
+        allow_destroy: from.run.allow_destroy,
         // An emergency is one run's.
         break_glass: None,
         options: from.run.options.clone(),
+        selection: from.run.selection.clone(),
+        upload: uploaded::reused(from),
+        is_bulk: false,
     })
 }

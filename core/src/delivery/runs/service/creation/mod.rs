@@ -24,9 +24,8 @@ use crate::delivery::runs::store::deployments::Code;
 use crate::delivery::runs::store::insertion::{self, InsertRun};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, Run, RunError};
-use crate::formats::ids::{RunId, SourceUploadId};
+use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
-use crate::formats::runs::RunSelection;
 use crate::platform::access::{Actor, Ctx, Permission, TraceParent};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
@@ -39,41 +38,12 @@ use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 /// waits while another holds it or a person has locked it. Wake the worker after the commit.
 #[plumbline_macros::boxed]
 pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
-    start(tx, deps, ctx, new, StartOptions::default()).await
-}
-
-/// The parts of a request that the released [`NewRun`] has no fields for.
-#[derive(Debug, Default)]
-pub struct StartOptions {
-    /// The resources to exclude, or the action to invoke.
-    pub selection: RunSelection,
-    /// Uploaded code to use instead of a branch.
-    pub upload: Option<SourceUploadId>,
-    /// Whether the run is one of a bulk action. Ignored with an upload.
-    pub is_bulk: bool,
-}
-
-/// [`trigger`] with all options.
-#[plumbline_macros::boxed]
-pub async fn start(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    new: &NewRun,
-    options: StartOptions,
-) -> Result<Run, RunError> {
-    let StartOptions { selection, upload, is_bulk } = options;
     authorize_trigger(tx, ctx, new).await?;
-    if upload.is_some() {
+    if new.upload.is_some() {
         uploaded::validate(new)?;
     }
     validate(new)?;
-    selection
-        .check(new.command, &new.options)
-        .map_err(|(field, reason)| RunError::Invalid { field: field.into(), reason: reason.into() })?;
-    let origin =
-        Origin { selection, upload, is_bulk: is_bulk && upload.is_none(), ..Origin::new(Source::User) };
-    create(tx, deps, ctx, new, &origin).await
+    create(tx, deps, ctx, new, &Origin::new(Source::User)).await
 }
 
 async fn authorize_trigger(tx: &Tx<'_>, ctx: &Ctx, new: &NewRun) -> Result<(), RunError> {
@@ -88,28 +58,16 @@ async fn authorize_trigger(tx: &Tx<'_>, ctx: &Ctx, new: &NewRun) -> Result<(), R
     Ok(())
 }
 
-/// Where a run comes from, and which code it plans.
+/// Where a run comes from, and which commit it plans.
 struct Origin<'a> {
     source: Source,
     from: Option<RunId>,
     commit: Option<&'a str>,
-    /// Replaces the branch and the commit.
-    upload: Option<SourceUploadId>,
-    selection: RunSelection,
-    /// See [`Source::work`].
-    is_bulk: bool,
 }
 
 impl Origin<'_> {
     fn new(source: Source) -> Self {
-        Self {
-            source,
-            from: None,
-            commit: None,
-            upload: None,
-            selection: RunSelection::default(),
-            is_bulk: false,
-        }
+        Self { source, from: None, commit: None }
     }
 }
 
@@ -137,11 +95,11 @@ async fn create(
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
     business_units::service::require_in_use::<RunError>(tx, ctx, workspace.business_unit_id).await?;
-    if workspace.kind == WorkspaceKind::Helm && !origin.selection.is_empty() {
+    if workspace.kind == WorkspaceKind::Helm && !new.selection.is_empty() {
         let reason = "a Helm workspace cannot exclude resources or invoke actions".into();
         return Err(RunError::Invalid { field: "selection".into(), reason });
     }
-    let authors = match origin.upload {
+    let authors = match new.upload {
         Some(upload) => uploaded::admit(tx, ctx, &workspace, upload, new.command).await?,
         None => Vec::new(),
     };
@@ -195,7 +153,7 @@ async fn insert_run(
     let Code { branch, commit, upload } = revisions::choose(tx, workspace, new, origin).await?;
     // Uploaded code never reaches the apply phase without an approval.
     let skips_apply = new.auto_approve_skip_apply || upload.is_some();
-    let work = origin.source.work(origin.is_bulk);
+    let work = origin.source.work(new.is_bulk);
     let insert = InsertRun {
         id,
         unit,
@@ -215,7 +173,7 @@ async fn insert_run(
         traceparent: asker.traceparent.as_ref().map(TraceParent::as_str),
         break_glass: new.break_glass.as_deref(),
         options: &new.options,
-        selection: &origin.selection,
+        selection: &new.selection,
         commit: commit.as_deref(),
         upload,
         authors: asker.authors,
@@ -265,5 +223,8 @@ fn validate(new: &NewRun) -> Result<(), RunError> {
     new.options
         .check(new.command)
         .map_err(|(field, reason)| RunError::Invalid { field: field.into(), reason: reason.into() })?;
-    variables::check_own(&new.variables)
+    variables::check_own(&new.variables)?;
+    new.selection
+        .check(new.command, &new.options)
+        .map_err(|(field, reason)| RunError::Invalid { field: field.into(), reason: reason.into() })
 }

@@ -14,7 +14,7 @@ use crate::delivery::runs::service::records::{artifacts, compression};
 pub(crate) use crate::delivery::runs::store::ordered::{
     Orderer, adopt, has_applied, instance_of, last_applied, may_lack_resources, module,
 };
-use crate::delivery::runs::{EndReason, NewRun, Run, RunError, RunOptions, store};
+use crate::delivery::runs::{EndReason, NewRun, Run, RunError, store};
 use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId};
 use crate::formats::protocol::{ArtifactKind, RunCommand};
@@ -49,16 +49,10 @@ pub(crate) async fn trigger(
 ) -> Result<RunId, RunError> {
     let task = order.task;
     let new = NewRun {
-        workspace_id: workspace.id,
-        command: order.command,
-        branch: None,
         message: Some(format!("{} of {}", task.kind.as_str(), workspace.name)),
-        variables: Vec::new(),
-        auto_approve_if_no_changes: false,
-        auto_approve_skip_apply: false,
         allow_destroy: order.command == RunCommand::Destroy,
-        break_glass: None,
-        options: RunOptions::default(),
+        is_bulk: order.is_bulk,
+        ..NewRun::new(workspace.id, order.command)
     };
     let asker = Asker {
         run_id: deps.ids.mint(),
@@ -67,15 +61,7 @@ pub(crate) async fn trigger(
         details: json!({ "instance_id": task.subject_id }),
         authors: vec![author(task.requested_by)],
     };
-    let run = create_in(
-        tx,
-        deps,
-        workspace,
-        asker,
-        &new,
-        &Origin { is_bulk: order.is_bulk, ..Origin::new(Source::Instance) },
-    )
-    .await?;
+    let run = create_in(tx, deps, workspace, asker, &new, &Origin::new(Source::Instance)).await?;
     store::ordered::insert(tx, &run, task, &order.module, &order.terms).await?;
     if order.is_sample {
         store::gates::set_for_baseline(tx, run.id).await?;

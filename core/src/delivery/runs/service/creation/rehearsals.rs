@@ -26,7 +26,7 @@ pub(crate) async fn trigger(
     upgrade: &Upgrade,
 ) -> Result<RunId, RunError> {
     let message = Some(format!("Rehearsal of {upgrade}"));
-    let new = NewRun { command: RunCommand::Plan, message, ..NewRun::drift_check(workspace.id) };
+    let new = NewRun { message, ..NewRun::new(workspace.id, RunCommand::Plan) };
     let asker = Asker {
         run_id: deps.ids.mint(),
         actor: Actor::System,

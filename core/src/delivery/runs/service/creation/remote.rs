@@ -52,7 +52,7 @@ pub async fn create(deps: &Deps, ctx: &Ctx, request: RemoteRequest) -> Result<Ru
         details: json!({ "remote": options }),
         authors,
     };
-    let origin = Origin { upload, ..Origin::new(Source::User) };
+    let origin = Origin::new(Source::User);
     let id = Box::pin(insert_run(&tx, deps, &workspace, asker, &new, &origin, options.is_saved)).await?.id;
     store::remote::set_options(&tx, id, options).await?;
     tx.commit().await?;
@@ -129,16 +129,14 @@ async fn translate(
         && !request.is_saved
         && grants::service::allows(tx, ctx, workspace.id, Operation::Approve).await?;
     let new = NewRun {
-        workspace_id: workspace.id,
-        command,
-        branch: None,
         message: request.message.or_else(|| options.plans_destroy.then(|| "Destroy plan".into())),
         variables: request.variables,
         auto_approve_if_no_changes: finishes_if_empty,
         auto_approve_skip_apply: finishes_if_empty,
         allow_destroy: request.is_destroy,
-        break_glass: None,
         options: request.options,
+        upload: request.upload,
+        ..NewRun::new(workspace.id, command)
     };
     Ok((new, options))
 }

@@ -41,12 +41,13 @@ pub(crate) async fn trigger(
     upload: Option<SourceUploadId>,
 ) -> Result<Run, RunError> {
     let new = NewRun {
-        command: RunCommand::Apply,
         branch: Some(branch.to_owned()),
         // If the drift is gone, the run must not keep its workspace.
         auto_approve_if_no_changes: true,
         auto_approve_skip_apply: true,
-        ..NewRun::drift_check(workspace.id)
+        upload,
+        is_bulk: starter.rule().is_some(),
+        ..NewRun::new(workspace.id, RunCommand::Apply)
     };
     let (actor, traceparent) = match starter {
         Starter::User(ctx) => (ctx.actor.clone(), ctx.traceparent.clone()),
@@ -54,7 +55,6 @@ pub(crate) async fn trigger(
     };
     let details = json!({ "commit": commit, "rule": starter.rule() });
     let asker = Asker { run_id: deps.ids.mint(), actor, traceparent, details, authors: Vec::new() };
-    let origin =
-        Origin { commit, upload, is_bulk: starter.rule().is_some(), ..Origin::new(Source::DriftRepair) };
+    let origin = Origin { commit, ..Origin::new(Source::DriftRepair) };
     create_in(tx, deps, workspace, asker, &new, &origin).await
 }

@@ -18,8 +18,8 @@ pub(super) async fn choose(
     new: &NewRun,
     origin: &Origin<'_>,
 ) -> Result<Code, RunError> {
-    if origin.upload.is_some() {
-        return Ok(Code { branch: uploads::BRANCH.to_owned(), commit: None, upload: origin.upload });
+    if new.upload.is_some() {
+        return Ok(Code { branch: uploads::BRANCH.to_owned(), commit: None, upload: new.upload });
     }
     let lacks_repository = workspace.repo_url.is_empty();
     let is_open = new.branch.is_none() && origin.commit.is_none() && origin.source != Source::Instance;

@@ -8,7 +8,7 @@ use crate::delivery::runs::origin::{Source, author};
 use crate::delivery::runs::service::decision::windows;
 use crate::delivery::runs::service::ending::cancellation;
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{EndReason, NewRun, RunError, RunOptions, RunStatus};
+use crate::delivery::runs::{EndReason, NewRun, RunError, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
@@ -48,16 +48,11 @@ pub(crate) async fn start(
 ) -> Result<(), RunError> {
     let skips_empty = approves || scheduled.command == RunCommand::Apply;
     let new = NewRun {
-        workspace_id: workspace.id,
-        command: scheduled.command,
-        branch: None,
         message: Some(format!("schedule {}", scheduled.name)),
-        variables: Vec::new(),
         auto_approve_if_no_changes: skips_empty,
         auto_approve_skip_apply: skips_empty,
         allow_destroy: scheduled.command == RunCommand::Destroy,
-        break_glass: None,
-        options: RunOptions::default(),
+        ..NewRun::new(workspace.id, scheduled.command)
     };
     let asker = Asker {
         run_id: scheduled.run_id,
@@ -99,7 +94,9 @@ pub(crate) async fn trigger_drift_check(
         authors: Vec::new(),
     };
     let origin = Origin::new(Source::DriftScan);
-    create_in(tx, deps, workspace, asker, &NewRun::drift_check(workspace.id), &origin).await.map(drop)
+    create_in(tx, deps, workspace, asker, &NewRun::new(workspace.id, RunCommand::Drift), &origin)
+        .await
+        .map(drop)
 }
 
 /// Whether a run has not ended. One that is gone has.

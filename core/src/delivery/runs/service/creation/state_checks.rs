@@ -7,7 +7,7 @@ use crate::Deps;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::ending;
 use crate::delivery::runs::service::records::leases;
-use crate::delivery::runs::{NewRun, Run, RunError, RunOptions, RunStatus, store};
+use crate::delivery::runs::{NewRun, Run, RunError, RunStatus, store};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Ctx;
 use crate::platform::attempts::ExecutorCaller;
@@ -24,16 +24,8 @@ pub(crate) async fn trigger(
     commit: &str,
 ) -> Result<Run, RunError> {
     let new = NewRun {
-        workspace_id: workspace.id,
-        command: RunCommand::Plan,
-        branch: None,
         message: Some("List the states in the repository's backends".into()),
-        variables: Vec::new(),
-        auto_approve_if_no_changes: false,
-        auto_approve_skip_apply: false,
-        allow_destroy: false,
-        break_glass: None,
-        options: RunOptions::default(),
+        ..NewRun::new(workspace.id, RunCommand::Plan)
     };
     create(tx, deps, ctx, &new, &Origin { commit: Some(commit), ..Origin::new(Source::StateCheck) }).await
 }

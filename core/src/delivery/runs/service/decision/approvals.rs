@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::facts::{self, Moment};
 use super::{refusal, saved_plans, start_apply};
 use crate::Deps;
 use crate::delivery::approval_rules::service::{Approved, Tally};
-use crate::delivery::approval_rules::{self, RuleState, Vote};
+use crate::delivery::approval_rules::{self, RuleState};
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::decision::{Approver, Ballot, Facts, Objection, decide};
 use crate::delivery::runs::remote::{is_confirmable, is_unconfirmed};
@@ -204,16 +203,6 @@ pub(crate) fn approved<'a>(run: &Run, workspace: &'a Workspace, digest: Sha256Di
         risk: run.risk.unwrap_or(RiskClass::StatefulDestroy),
         digest,
     }
-}
-
-/// Approval status of a plan.
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = ApprovalsRecord)]
-pub struct Approvals {
-    /// Approvals that count.
-    pub approvals: Vec<Vote>,
-    /// Approval rules that apply to the plan. If empty, one approval from any user with permission is enough.
-    pub rules: Vec<RuleState>,
 }
 
 /// Who has approved a run's plan, which votes no longer count, and what its rules still require.

@@ -61,9 +61,9 @@ pub(crate) async fn attempt(
     }
     // The first of equals, which is the newest.
     let best = compared.into_iter().min_by_key(|(differences, _)| !differences.is_empty());
-    if run.allow_destroy && run.run.command == RunCommand::Apply && run.run.source().is_git() {
+    if run.run.allow_destroy && run.run.command == RunCommand::Apply && run.run.source().is_git() {
         let approving =
-            best.as_ref().filter(|(differences, plan)| differences.is_empty() && plan.allow_destroy);
+            best.as_ref().filter(|(differences, plan)| differences.is_empty() && plan.run.allow_destroy);
         let Some((_, plan)) = approving else { return Ok(true) };
         if valid_votes(tx, workspace, plan).await?.is_empty() {
             return Ok(true);

@@ -111,11 +111,11 @@ async fn collect(
         command: run.command,
         revision: revision(run, workspace, &seen, moment),
         options: run.options.clone(),
-        selection: stored.selection.clone(),
+        selection: run.selection.clone(),
         has_one_off_variables: (seen.variables.as_ref())
             .is_none_or(|all| all.pins.iter().any(|pin| pin.source == Origin::Run)),
         was_released: seen.was_released,
-        allows_destroy: stored.allow_destroy,
+        allows_destroy: run.allow_destroy,
         is_break_glass: run.break_glass.is_some(),
         has_starter_lost_access: is_pending && has_lost_access(query, run, seen.is_key_revoked).await?,
         skips_empty_apply: run.auto_approve_skip_apply,

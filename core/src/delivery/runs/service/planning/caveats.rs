@@ -67,7 +67,7 @@ fn of_plan(stored: &StoredRun, summary: &PlanSummary) -> Vec<Notice> {
 
 fn unexamined(stored: &StoredRun) -> Option<&'static str> {
     let options = &stored.run.options;
-    if !stored.selection.exclude.is_empty() {
+    if !stored.run.selection.exclude.is_empty() {
         Some("The excluded resources and their dependents were not planned, and may have changes")
     } else if !options.targets.is_empty() {
         Some("Only the targeted resources were planned; others may have changes")

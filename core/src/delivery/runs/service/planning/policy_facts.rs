@@ -16,7 +16,7 @@ use crate::targets::workspaces::{self, Workspace};
 
 /// The run's own part of `input.plumbline`.
 pub(super) fn of_run(run: &StoredRun) -> Facts<'_> {
-    Facts { command: run.run.command.as_str(), allow_destroy: run.allow_destroy, branch: &run.run.branch }
+    Facts { command: run.run.command.as_str(), allow_destroy: run.run.allow_destroy, branch: &run.run.branch }
 }
 
 /// `input.plumbline.context`. The run's variables must be pinned first.
@@ -25,7 +25,7 @@ pub(super) async fn context(
     stored: &StoredRun,
     workspace: &Workspace,
 ) -> Result<Value, DbError> {
-    let StoredRun { run, selection, .. } = stored;
+    let run = &stored.run;
     let slug = business_units::service::find_slug(query, run.business_unit_id).await?.unwrap_or_default();
     let pins = pinned_variables(query, run.id).await?.map(|pinned| pinned.pins).unwrap_or_default();
     let created_by = store::gates::find_starter(query, run.id).await?;
@@ -33,15 +33,7 @@ pub(super) async fn context(
         Some(id) => store::gates::find_pull_request(query, id).await?,
         None => None,
     };
-    let context = RunContext {
-        run,
-        selection,
-        workspace,
-        unit_slug: &slug,
-        variables: &pins,
-        created_by,
-        pull_request,
-    };
+    let context = RunContext { run, workspace, unit_slug: &slug, variables: &pins, created_by, pull_request };
     let mut context = context.to_json();
     if run.branch == uploads::BRANCH
         && let Some(upload) = source_uploads::service::find_of_run(query, run.id).await?

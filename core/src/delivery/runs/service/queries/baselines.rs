@@ -41,7 +41,7 @@ pub struct BaselineRequest {
 #[plumbline_macros::boxed]
 pub async fn plan(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<Run, RunError> {
     ctx.require(Permission::AdministerGates)?;
-    let new = NewRun { command: RunCommand::Plan, ..NewRun::drift_check(workspace_id) };
+    let new = NewRun::new(workspace_id, RunCommand::Plan);
     let run = creation::trigger(tx, deps, ctx, &new).await?;
     store::gates::set_for_baseline(tx, run.id).await?;
     Ok(run)

@@ -15,15 +15,11 @@ pub mod views;
 pub mod watches;
 
 use crate::Deps;
-use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::store;
+use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, Step};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
-use crate::formats::runs::RunSelection;
-use crate::formats::scans::ScanOptions;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
-use crate::targets::workspaces::backends::Backend;
 use crate::targets::workspaces::profiles::Placement;
 
 /// Those of the runs that exist, in no order.
@@ -54,26 +50,9 @@ pub(crate) async fn get_placement(query: &impl Query, id: RunId) -> Result<Place
     store::get_placement(query, id).await
 }
 
-/// The settings that a run pinned and that the released [`Run`] lacks.
-pub(crate) struct Extras {
-    pub(crate) backend: Backend,
-    pub(crate) scan: ScanOptions,
-    pub(crate) selection: RunSelection,
-    pub(crate) source: Source,
-    pub(crate) is_in_pool: bool,
-    /// Set if the run's pull request changes it.
-    pub(crate) atlantis_project: Option<crate::formats::atlantis::ProjectLink>,
-}
-
-pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<Option<Extras>, DbError> {
-    Ok(store::find(query, None, id).await?.map(|stored| Extras {
-        source: stored.run.source(),
-        is_in_pool: stored.pool_id.is_some(),
-        atlantis_project: stored.relocation.and_then(|to| to.atlantis_project),
-        backend: stored.backend,
-        scan: stored.scan_options,
-        selection: stored.selection,
-    }))
+/// A run of any business unit, with the settings that it pinned.
+pub(crate) async fn find_stored(query: &impl Query, id: RunId) -> Result<Option<StoredRun>, DbError> {
+    store::find(query, None, id).await
 }
 
 /// The newest run that brought a workspace to a commit as a whole.

@@ -4,8 +4,7 @@ use chrono::Datelike as _;
 
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
-pub use crate::delivery::runs::store::search::RunQuery;
-use crate::delivery::runs::{Run, RunError, store};
+use crate::delivery::runs::{Run, RunError, RunFilter, store};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::page::{Page, PageRequest};
 
@@ -16,7 +15,7 @@ const TEXT_CHARS_MAX: usize = 200;
 pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
-    wanted: &RunQuery,
+    wanted: &RunFilter,
     page: PageRequest,
 ) -> Result<Page<Run>, RunError> {
     ctx.require(Permission::Read)?;
@@ -30,14 +29,9 @@ pub async fn list(
     Ok(Page::from_rows(rows, page.limit, |run| run.id.0))
 }
 
-fn check(wanted: &RunQuery) -> Result<(), RunError> {
+fn check(wanted: &RunFilter) -> Result<(), RunError> {
     let invalid = |field: &str, reason: String| Err(RunError::Invalid { field: field.into(), reason });
-    if wanted
-        .search
-        .trigger
-        .as_deref()
-        .is_some_and(|trigger| !Source::ALL.map(Source::as_str).contains(&trigger))
-    {
+    if wanted.trigger.as_deref().is_some_and(|trigger| !Source::ALL.map(Source::as_str).contains(&trigger)) {
         return invalid("trigger", format!("must be one of {}", Source::ALL.map(Source::as_str).join(", ")));
     }
     if wanted.text.as_ref().is_some_and(|text| text.chars().count() > TEXT_CHARS_MAX) {

@@ -10,7 +10,6 @@ use crate::delivery::runs::service::decision::approvals;
 use crate::delivery::runs::service::records::reading;
 use crate::delivery::runs::{Run, RunError, RunView, store};
 use crate::formats::ids::{RunId, UserId};
-use crate::formats::runs::RunSelection;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::Query;
 
@@ -73,22 +72,9 @@ pub async fn of(query: &impl Query, run: Run) -> Result<RunView, RunError> {
     store::views::views(query, vec![run]).await?.pop().ok_or(RunError::NotFound("run"))
 }
 
-/// One run, with its staleness and what the caller can do with it.
+/// One run, with its staleness, why it waits and what the caller can do with it.
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError> {
-    Ok(get_detailed(deps, ctx, id).await?.view)
-}
-
-/// A run with the fields that [`RunView`] lacks.
-pub struct Detailed {
-    pub view: RunView,
-    pub waiting_code: Option<String>,
-    pub selection: RunSelection,
-    pub allow_destroy: bool,
-}
-
-#[plumbline_macros::boxed]
-pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Detailed, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let mut stored = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
@@ -96,9 +82,8 @@ pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Detailed,
         reading::explain_waits(&conn, std::slice::from_mut(&mut stored.run), &deps.limits).await?;
     let is_stale = actions::is_stale(&conn, &stored).await?;
     let actions = Some(actions::available(&conn, deps, ctx, &stored).await?);
-    let view = RunView { is_stale, actions, ..of(&conn, stored.run).await? };
     let waiting_code = codes.pop().flatten().map(str::to_owned);
-    Ok(Detailed { view, waiting_code, selection: stored.selection, allow_destroy: stored.allow_destroy })
+    Ok(RunView { is_stale, actions, waiting_code, ..of(&conn, stored.run).await? })
 }
 
 /// Who has approved a run's plan, by name, which votes no longer count, and what its rules still require.
