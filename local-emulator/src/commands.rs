@@ -176,6 +176,11 @@ enum Switch {
     Off,
 }
 
+/// The command line of the `plumbline-emulator` binary.
+pub fn command() -> clap::Command {
+    <Arguments as clap::CommandFactory>::command()
+}
+
 /// The entry point of the `plumbline-emulator` binary.
 #[tokio::main]
 pub async fn main() -> ExitCode {

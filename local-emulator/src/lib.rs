@@ -27,7 +27,7 @@ pub mod schema;
 mod watch;
 mod with_postgres;
 
-pub use commands::main;
+pub use commands::{command, main};
 pub use emulator::Emulator;
 pub use git_server::GitServer;
 pub use home::{AlreadyRunning, Facts, find_running};

@@ -384,14 +384,15 @@ install_release() {
 
 upgrade_directory_store() {
   local backup
-  # Releases 0.3.0 and 0.4.0 have the same Compose files.
-  step "An installation of release 0.5.0 upgrades, and its backup is restored"
-  install_release 0.5.0
+  step "An installation of the last release upgrades, and its backup is restored"
+  install_release 0.6.0
   backup=$(job --no-deps backup now)
 
+  quietly plumb admin pause --reason upgrade --wait
   copy_compose_files
   quietly job migrate
   up
+  quietly plumb admin resume
   quietly state_is_served
 
   quietly remove_installation

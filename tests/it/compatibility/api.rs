@@ -4,14 +4,12 @@
 
 use serde_json::{Value, json};
 
-use super::surface::{Surface, stdout};
+use super::surface::Surface;
 
 #[test]
 fn the_api_keeps_every_released_operation_and_field() {
     let current = surface(&serde_json::to_value(plumbline_api::openapi::document()).unwrap());
-    current.assert_keeps_releases("api.txt", &["POST /api/v1/runs", "response Workspace.name"], |binaries| {
-        surface(&serde_json::from_str(&stdout(&binaries.join("plumbline-emulator"), &["openapi"])).unwrap())
-    });
+    current.assert_keeps_last_release("api.txt", "response Workspace.name");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod continued;
 mod pull_requests;
+mod recorded;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -66,6 +67,7 @@ const RELEASE_0_4_0: Release = Release {
     has_retention: true,
 };
 const RELEASE_0_5_0: Release = Release { version: "0.5.0", last_migration: 1208, ..RELEASE_0_4_0 };
+const RELEASE_0_6_0: Release = Release { version: "0.6.0", last_migration: 1231, ..RELEASE_0_5_0 };
 
 #[tokio::test(flavor = "multi_thread")]
 async fn data_written_by_release_0_1_0_opens_after_migration() {
@@ -114,6 +116,11 @@ async fn data_written_by_release_0_5_0_opens_after_migration() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn data_written_by_release_0_6_0_opens_after_migration() {
+    check(RELEASE_0_6_0, &["rehearsals", "/files", "schedules", "auto-apply-rules", "tasks"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_waiting_run_of_release_0_3_0_is_applied_and_its_upload_runs_again() {
     Box::pin(apply_waiting_run(RELEASE_0_3_0)).await;
 }
@@ -128,14 +135,28 @@ async fn a_waiting_run_of_release_0_5_0_is_applied_and_its_upload_runs_again() {
     Box::pin(apply_waiting_run(RELEASE_0_5_0)).await;
 }
 
-/// The run was approved early. `check` shows that it is still held before its window opens.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_run_of_release_0_6_0_is_applied_and_its_upload_runs_again() {
+    Box::pin(apply_waiting_run(RELEASE_0_6_0)).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_held_apply_of_release_0_5_0_begins_when_its_window_opens() {
+    Box::pin(begin_held_apply(RELEASE_0_5_0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_held_apply_of_release_0_6_0_begins_when_its_window_opens() {
+    Box::pin(begin_held_apply(RELEASE_0_6_0)).await;
+}
+
+/// The run was approved early. `check` shows that it is still held before its window opens.
+async fn begin_held_apply(release: Release) {
     let directory = scratch();
-    let test = "a_held_apply_of_release_0_5_0";
-    let Some(options) = options_for_released_plans(test, directory.path()).await else { return };
-    let dump = read_fixture(RELEASE_0_5_0.version, "database.sql");
-    let estate = Estate::open_at(RELEASE_0_5_0, options, &dump, "window_opens_at").await;
+    let test = format!("a_held_apply_of_release_{}", release.version.replace('.', "_"));
+    let Some(options) = options_for_released_plans(&test, directory.path()).await else { return };
+    let dump = read_fixture(release.version, "database.sql");
+    let estate = Estate::open_at(release, options, &dump, "window_opens_at").await;
     let id = text(&estate.expected["held_run_id"]);
     let held = estate.recorded(&format!("runs/{id}"));
     assert_eq!([&held["status"], &held["waiting_code"]], ["applying", "window"]);
@@ -228,14 +249,6 @@ async fn check(release: Release, lists: &[&str]) {
     estate.emulator.stop().await.unwrap();
 }
 
-/// An instance's actions are not stored, and releases up to 0.4.0 lack `hold`.
-fn omit_hold(response: &mut Value) {
-    response.get_mut("items").and_then(Value::as_array_mut).into_iter().flatten().for_each(omit_hold);
-    if let Some(actions) = response.get_mut("actions").and_then(Value::as_array_mut) {
-        actions.retain(|action| action != "hold");
-    }
-}
-
 struct Estate {
     release: Release,
     emulator: Emulator,
@@ -270,72 +283,6 @@ impl Estate {
         let emulator = Emulator::start(options).await.unwrap();
         assert_eq!(emulator.new_password, None, "the released admin user is found");
         Self { release, emulator, expected, http }
-    }
-
-    /// Includes state files, logs, plans and the instance's credentials, all read with the released access token.
-    async fn responses_are_unchanged(&self) {
-        let mut differences = Vec::new();
-        // Newest first: the audit log was recorded last, and some of the other reads add entries to it.
-        for recorded in self.responses().iter().rev() {
-            let path = text(&recorded["path"]);
-            let request = self.request(Method::GET, path, text(&recorded["unit"]));
-            let response = request.bearer_auth(text(&self.expected["access_token"])).send().await.unwrap();
-            let (status, body) = (response.status(), response.bytes().await.unwrap());
-            assert_eq!(status, 200, "{path}: {}", String::from_utf8_lossy(&body));
-            if let Some(digest) = recorded.get("sha256") {
-                let actual = hex::encode(aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &body));
-                compare(path, digest, &json!(actual), &mut differences);
-            } else {
-                let mut documents = [recorded["json"].clone(), serde_json::from_slice(&body).unwrap()];
-                // Unlike 0.1.0, the reconciler deletes the plan file of a finished run. Only an apply reads it.
-                let run = path.strip_suffix("/artifacts");
-                if run.is_some_and(|run| self.recorded(run)["status"] == "applied") {
-                    for list in &mut documents {
-                        list["items"].as_array_mut().unwrap().retain(|item| item["kind"] != "plan_file");
-                    }
-                }
-                // A grant's warnings are not stored. Releases up to 0.3.0 lack the one about the `cloud` block.
-                if path.starts_with("grants") && self.release.last_migration <= RELEASE_0_3_0.last_migration {
-                    let grants = match &mut documents[1] {
-                        list if list["items"].is_array() => {
-                            list["items"].as_array_mut().unwrap().as_mut_slice()
-                        }
-                        grant => std::slice::from_mut(grant),
-                    };
-                    for warnings in
-                        grants.iter_mut().filter_map(|grant| grant.get_mut("warnings")?.as_array_mut())
-                    {
-                        warnings.retain(|warning| !text(warning).contains("cloud block"));
-                    }
-                }
-                // Actions are not stored. Releases up to 0.5.0 cannot withdraw the approval of a held apply.
-                if path.starts_with("runs/") && documents[0]["status"] == "applying" {
-                    for run in &mut documents {
-                        run["actions"]["reject"] = Value::Null;
-                    }
-                }
-                if path.starts_with("instances")
-                    && self.release.last_migration <= RELEASE_0_4_0.last_migration
-                {
-                    omit_hold(&mut documents[1]);
-                }
-                // Releases up to 0.5.0 called a fleet up to date without comparing it with its cluster.
-                let services = documents[1].get_mut("services").filter(|_| path == "fleet");
-                for service in services.and_then(Value::as_array_mut).into_iter().flatten() {
-                    if service["status"] == "unknown" && service["unknown"] != 0 {
-                        service["status"] = "up_to_date".into();
-                    }
-                }
-                compare(path, &documents[0], &documents[1], &mut differences);
-            }
-        }
-        assert!(self.responses().len() > 100);
-        assert!(
-            differences.is_empty(),
-            "changed since {}:\n{}",
-            self.release.version,
-            differences.join("\n")
-        );
     }
 
     async fn encrypted_values_decrypt(&self) {
@@ -515,29 +462,6 @@ async fn restore_database(release: Release, options: &Options, dump: &str, now: 
     drop(conn);
     db.close();
     cluster.stop().await.unwrap();
-}
-
-/// Lists every released value that is missing or different. New fields are allowed.
-fn compare(path: &str, released: &Value, current: &Value, differences: &mut Vec<String>) {
-    match (released, current) {
-        (Value::Object(released), Value::Object(current)) => {
-            for (name, value) in released {
-                match current.get(name) {
-                    Some(now) => compare(&format!("{path} .{name}"), value, now, differences),
-                    None => differences.push(format!("{path} .{name}: removed")),
-                }
-            }
-        }
-        (Value::Array(released), Value::Array(current)) if released.len() == current.len() => {
-            for (index, (value, now)) in released.iter().zip(current).enumerate() {
-                compare(&format!("{path} [{index}]"), value, now, differences);
-            }
-        }
-        // The generator's placeholder for text that is not stored, and can change.
-        (Value::String(released), Value::String(_)) if released == "<any text>" => {}
-        _ if released == current => {}
-        _ => differences.push(format!("{path}: was {released}, is {current}")),
-    }
 }
 
 async fn send(request: reqwest::RequestBuilder) -> Value {

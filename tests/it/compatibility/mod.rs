@@ -1,4 +1,4 @@
-//! Compatibility with each release: its API, commands and settings still exist, and its data still opens.
+//! The API, commands and settings of the last release still exist, and the data of every release still opens.
 //!
 //! The tests read only the release's directory in `tests/fixtures`, whose README says how it was generated.
 
@@ -12,7 +12,7 @@ mod surface;
 
 use std::path::{Path, PathBuf};
 
-const RELEASES: [&str; 5] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
+const LAST_RELEASE: &str = "0.6.0";
 
 fn fixture(release: &str, name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../fixtures/release-{release}")).join(name)

@@ -1,18 +1,17 @@
-//! Released environment variables, limits, problem slugs and executor routes keep their names.
+//! Released environment variables, limits and problem slugs keep their names.
 
 use std::collections::BTreeSet;
 
-use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::platform::limits::Limits;
 use plumbline_test_sources::shipped_sources;
 
-use super::{RELEASES, read_fixture};
+use super::{LAST_RELEASE, read_fixture};
 
 const SOURCES: [&str; 6] =
     ["cli/src", "core/src", "core/crates", "executor-task/src", "functions", "local-emulator/src"];
 
 #[test]
-fn every_released_setting_problem_slug_and_executor_route_still_exists() {
+fn every_released_setting_and_problem_slug_still_exists() {
     let mut current = BTreeSet::new();
     for (path, text) in SOURCES.into_iter().flat_map(shipped_sources) {
         if !path.to_string_lossy().contains("tests") {
@@ -27,15 +26,9 @@ fn every_released_setting_problem_slug_and_executor_route_still_exists() {
     let limits = format!("{:#?}", Limits::default());
     let limits = limits.lines().filter_map(|line| line.trim().split_once(':'));
     current.extend(limits.map(|(name, _)| format!("setting PLUMBLINE_LIMIT_{}", name.to_uppercase())));
-    current
-        .extend(plumbline_callback::routes().iter().map(|(method, path)| format!("route {method} {path}")));
-    // The server accepts its own version of the executor protocol and the previous one.
-    current.extend([VERSION - 1, VERSION].map(|version| format!("protocol {version}")));
 
-    for release in RELEASES {
-        let released = read_fixture(release, "names.txt");
-        assert!(released.lines().count() > 200);
-        let missing: Vec<&str> = released.lines().filter(|name| !current.contains(*name)).collect();
-        assert!(missing.is_empty(), "removed since {release}: {missing:#?}");
-    }
+    let released = read_fixture(LAST_RELEASE, "names.txt");
+    assert!(released.lines().count() > 200);
+    let missing: Vec<&str> = released.lines().filter(|name| !current.contains(*name)).collect();
+    assert!(missing.is_empty(), "removed since {LAST_RELEASE}: {missing:#?}");
 }

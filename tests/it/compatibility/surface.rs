@@ -4,42 +4,30 @@
 //! `nullable` and `requires=…` are burdens on the client, which must not appear on a released subject.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-use std::process::Command;
 
-use super::{RELEASES, fixture, read_fixture};
+use super::{LAST_RELEASE, fixture, read_fixture};
 
 #[derive(Default)]
 pub struct Surface(BTreeMap<String, BTreeSet<String>>);
 
 impl Surface {
-    /// Compares this surface with the snapshot `name` of every release. Each snapshot must have the `samples`.
-    pub fn assert_keeps_releases(&self, name: &str, samples: &[&str], generate: impl Fn(&Path) -> Self) {
-        for release in RELEASES {
-            let released = Self::released(release, name, &generate);
-            assert!(samples.iter().all(|subject| released.contains(subject)), "{name} of {release}");
-            let changes = released.breaking_changes(self);
-            assert!(changes.is_empty(), "breaking changes since {release}:\n{}", changes.join("\n"));
-        }
-    }
-
-    /// Reads a snapshot. If `PLUMBLINE_SNAPSHOT_RELEASE` names the release, first rewrites it from the binaries in the
-    /// directory `PLUMBLINE_SNAPSHOT_FROM`.
-    fn released(release: &str, name: &str, generate: impl Fn(&Path) -> Self) -> Self {
-        if std::env::var("PLUMBLINE_SNAPSHOT_RELEASE").is_ok_and(|named| named == release) {
-            let binaries =
-                std::env::var_os("PLUMBLINE_SNAPSHOT_FROM").expect("PLUMBLINE_SNAPSHOT_FROM is set");
-            let lines = generate(Path::new(&binaries)).0.into_iter().map(|(subject, facts)| {
-                facts.iter().fold(subject + " :", |line, fact| line + " " + fact) + "\n"
+    /// Compares this surface with the last release's snapshot `name`, which must have the subject `sample`. With
+    /// `PLUMBLINE_RECORD_INTERFACES`, this surface becomes that snapshot.
+    pub fn assert_keeps_last_release(&self, name: &str, sample: &str) {
+        if std::env::var_os("PLUMBLINE_RECORD_INTERFACES").is_some() {
+            let lines = self.0.iter().map(|(subject, facts)| {
+                facts.iter().fold(format!("{subject} :"), |line, fact| line + " " + fact) + "\n"
             });
-            std::fs::write(fixture(release, name), lines.collect::<String>()).unwrap();
+            std::fs::write(fixture(LAST_RELEASE, name), lines.collect::<String>()).unwrap();
         }
-        let mut surface = Self::default();
-        for line in read_fixture(release, name).lines() {
+        let mut released = Self::default();
+        for line in read_fixture(LAST_RELEASE, name).lines() {
             let (subject, facts) = line.split_once(" :").unwrap();
-            surface.facts(subject).extend(facts.split_whitespace().map(str::to_owned));
+            released.facts(subject).extend(facts.split_whitespace().map(str::to_owned));
         }
-        surface
+        assert!(released.contains(sample), "{name} lacks {sample}");
+        let changes = released.breaking_changes(self);
+        assert!(changes.is_empty(), "breaking changes since {LAST_RELEASE}:\n{}", changes.join("\n"));
     }
 
     pub fn contains(&self, subject: &str) -> bool {
@@ -71,11 +59,4 @@ impl Surface {
         }
         changes
     }
-}
-
-/// The standard output of a successful command.
-pub fn stdout(program: &Path, arguments: &[&str]) -> String {
-    let output = Command::new(program).args(arguments).env_clear().output().unwrap();
-    assert!(output.status.success(), "{} {arguments:?}: {output:?}", program.display());
-    String::from_utf8(output.stdout).unwrap()
 }

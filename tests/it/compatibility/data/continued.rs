@@ -1,7 +1,9 @@
-//! The pools, instances and setup files of releases 0.4.0 and 0.5.0 stay usable.
+//! The pools, instances, setup files and other objects of a release stay usable.
 
 use std::time::Duration;
 
+use plumbline_core::formats::protocol::VERSION;
+use plumbline_core::orchestration::failovers;
 use plumbline_emulator::{Options, Wakes};
 use plumbline_test_support::cli::server::{Plumb, Ran, ran};
 use plumbline_test_support::emulator::program::{programs, scratch};
@@ -10,19 +12,25 @@ use plumbline_test_support::polling::{TIMEOUT, poll};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Estate, RELEASE_0_4_0, RELEASE_0_5_0, Release, fixture, read_fixture, send, text};
+use super::{
+    Estate, RELEASE_0_4_0, RELEASE_0_5_0, RELEASE_0_6_0, Release, fixture, read_fixture, send, text,
+};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_agent_of_release_0_4_0_gets_a_run_and_its_pool_token_registers_another_agent() {
+async fn an_agent_of_release_0_4_0_gets_a_run_after_its_upgrade_and_its_pool_token_registers_another_agent() {
     Box::pin(continue_pool(RELEASE_0_4_0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_agent_of_release_0_5_0_gets_a_run_and_its_pool_token_registers_another_agent() {
+async fn an_agent_of_release_0_5_0_gets_a_run_after_its_upgrade_and_its_pool_token_registers_another_agent() {
     Box::pin(continue_pool(RELEASE_0_5_0)).await;
 }
 
-/// The requests are those of a released agent, which can be older than the server.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_of_release_0_6_0_gets_a_run_after_its_upgrade_and_its_pool_token_registers_another_agent() {
+    Box::pin(continue_pool(RELEASE_0_6_0)).await;
+}
+
 async fn continue_pool(release: Release) {
     let directory = scratch();
     let options = Options::scratch(directory.path().join("home"), programs());
@@ -38,13 +46,15 @@ async fn continue_pool(release: Release) {
 
     succeeds(&plumb, &["run", "plan", "edge", "--no-wait", "--local-dir", code.to_str().unwrap()]).await;
 
-    let sync = json!({ "agent": agent["description"], "executors": [] });
+    let mut sync = json!({ "agent": agent["description"], "executors": [] });
+    assert_eq!(post("agents/sync", &agent["secret"], &sync).await["executors"], json!([]));
+    sync["agent"]["protocol"] = json!(VERSION);
     poll(TIMEOUT, Duration::from_millis(500), || async {
         let synced = post("agents/sync", &agent["secret"], &sync).await;
         if synced["executors"][0]["ticket"].is_string() { Ok(()) } else { Err(synced.to_string()) }
     })
     .await;
-    let second = post("agents", &agent["pool_token"], &agent["description"]).await;
+    let second = post("agents", &agent["pool_token"], &sync["agent"]).await;
     assert_eq!(second["pool_id"], agent["pool_id"]);
     assert_ne!(second["agent_id"], agent["agent_id"]);
     estate.emulator.stop().await.unwrap();
@@ -58,6 +68,11 @@ async fn an_instance_of_release_0_4_0_stays_protected_and_can_be_changed_and_del
 #[tokio::test(flavor = "multi_thread")]
 async fn an_instance_of_release_0_5_0_stays_protected_and_can_be_changed_and_deleted() {
     Box::pin(continue_instance(RELEASE_0_5_0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_instance_of_release_0_6_0_stays_protected_and_can_be_changed_and_deleted() {
+    Box::pin(continue_instance(RELEASE_0_6_0)).await;
 }
 
 async fn continue_instance(release: Release) {
@@ -108,15 +123,24 @@ async fn the_setup_file_of_release_0_4_0_matches_its_data_and_reverts_a_change()
     estate.emulator.stop().await.unwrap();
 }
 
-/// Without the record, the apply would neither notice the outside change nor delete the rule.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_setup_record_of_release_0_5_0_detects_an_outside_change_and_a_removed_object() {
+    Box::pin(continue_setup_record(RELEASE_0_5_0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_setup_record_of_release_0_6_0_detects_an_outside_change_and_a_removed_object() {
+    Box::pin(continue_setup_record(RELEASE_0_6_0)).await;
+}
+
+/// Without the record, the apply would neither notice the outside change nor delete the rule.
+async fn continue_setup_record(release: Release) {
     let directory = scratch();
     let mut options = Options::scratch(directory.path().join("home"), programs());
     options.wakes = Wakes::Never;
-    let estate = Estate::open(RELEASE_0_5_0, options).await;
+    let estate = Estate::open(release, options).await;
     let plumb = sign_in(&estate).await;
-    let released = read_fixture(RELEASE_0_5_0.version, "setup.yaml");
+    let released = read_fixture(release.version, "setup.yaml");
     let path = directory.path().join("setup.yaml");
     let file = path.to_str().unwrap();
     std::fs::write(file, &released).unwrap();
@@ -139,6 +163,68 @@ async fn the_setup_record_of_release_0_5_0_detects_an_outside_change_and_a_remov
     succeeds(&plumb, &["setup", "diff", file, "--exit-code"]).await;
     let rules = send(estate.as_admin(Method::GET, "inventory/ignore-rules")).await;
     assert_eq!(rules["items"], json!([]));
+    estate.emulator.stop().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_plan_reads_the_stored_file_of_release_0_6_0_and_its_rejected_apply_needs_a_new_approval() {
+    let directory = scratch();
+    let estate =
+        Estate::open(RELEASE_0_6_0, Options::scratch(directory.path().join("home"), programs())).await;
+    let (plumb, admin) = (sign_in(&estate).await, estate.sign_in("admin@localhost").await);
+    let code = directory.path().join("reports");
+    std::fs::create_dir(&code).unwrap();
+    std::fs::write(code.join("main.tf"), text(&estate.expected["stored_file_code"])).unwrap();
+
+    // The state has both values of the file.
+    let plan =
+        run(&plumb, &["run", "plan", "reports", "--json", "--local-dir", code.to_str().unwrap()]).await;
+    assert!(plan.code == 0 && plan.json()["has_changes"] == false, "{plan:?}");
+
+    let rejected = text(&estate.expected["rejected_run_id"]);
+    assert_eq!(estate.recorded(&format!("runs/{rejected}"))["status_reason"], "rejected");
+    let repeated = run(&plumb, &["run", "repeat", rejected, "--no-wait", "--json"]).await;
+    admin.run(text(&repeated.json()["id"]), "awaiting_approval").await;
+    estate.emulator.stop().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_halted_rollout_of_release_0_6_0_resumes_and_its_prices_are_kept() {
+    let directory = scratch();
+    let mut options = Options::scratch(directory.path().join("home"), programs());
+    options.wakes = Wakes::Never;
+    let estate = Estate::open(RELEASE_0_6_0, options).await;
+    let rollout = async || {
+        let fleet = send(estate.as_admin(Method::GET, "fleet")).await;
+        let site =
+            fleet["services"].as_array().unwrap().iter().find(|service| service["service_type"] == "site");
+        site.unwrap()["rollout"]["state"].clone()
+    };
+
+    assert_eq!(rollout().await, "halted");
+    succeeds(&sign_in(&estate).await, &["fleet", "resume", "site"]).await;
+    assert_eq!(rollout().await, "rolling");
+
+    let checks = send(estate.as_admin(Method::GET, "admin/checks")).await.to_string();
+    assert!(checks.contains("eu-west-1: prices of 2026-06-01"), "{checks}");
+    estate.emulator.stop().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failover_marker_of_release_0_6_0_reveals_an_apply_that_the_database_has_lost() {
+    let directory = scratch();
+    let mut options = Options::scratch(directory.path().join("home"), programs());
+    options.wakes = Wakes::Never;
+    let dump = read_fixture(RELEASE_0_6_0.version, "database.sql")
+        + "RESET search_path; UPDATE workspaces SET applies_begun = 0 WHERE name = 'reports';";
+    let estate = Estate::open_at(RELEASE_0_6_0, options, &dump, "saved_at").await;
+
+    Box::pin(failovers::sweep(&estate.emulator.deps)).await.unwrap();
+
+    let blocked = send(estate.as_admin(Method::GET, "workspaces?blocked=true")).await;
+    let [workspace] = &blocked["items"].as_array().unwrap()[..] else { panic!("{blocked}") };
+    assert_eq!(workspace["name"], "reports");
+    assert!(text(&workspace["blocked"]["reason"]).contains("already began to apply"), "{workspace}");
     estate.emulator.stop().await.unwrap();
 }
 

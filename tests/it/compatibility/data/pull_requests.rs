@@ -11,7 +11,9 @@ use plumbline_test_support::polling::{TIMEOUT, poll};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Estate, RELEASE_0_4_0, RELEASE_0_5_0, Release, fixture, read_fixture, send, text};
+use super::{
+    Estate, RELEASE_0_4_0, RELEASE_0_5_0, RELEASE_0_6_0, Release, fixture, read_fixture, send, text,
+};
 
 const OWNER: &str = "acme";
 const AUTHOR: &str = "ada";
@@ -29,10 +31,24 @@ async fn a_push_to_a_pull_request_of_release_0_5_0_is_planned_and_updates_its_co
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_push_to_a_pull_request_of_release_0_6_0_is_planned_and_updates_its_comment() {
+    Box::pin(push(RELEASE_0_6_0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_stack_that_release_0_5_0_proposed_is_applied_after_the_merge() {
+    Box::pin(merge_proposal(RELEASE_0_5_0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stack_that_release_0_6_0_proposed_is_applied_after_the_merge() {
+    Box::pin(merge_proposal(RELEASE_0_6_0)).await;
+}
+
+async fn merge_proposal(release: Release) {
     let Some(gitea) = Gitea::start().await else { return };
     let directory = scratch();
-    let (estate, repository) = Box::pin(restore(RELEASE_0_5_0, &gitea, directory.path())).await;
+    let (estate, repository) = Box::pin(restore(release, &gitea, directory.path())).await;
     let admin = estate.sign_in("admin@localhost").await;
     let pull_request = path_of(&estate, "pull-requests", "number", &json!(PROPOSAL_NUMBER));
     let proposal = &estate.recorded(&pull_request)["proposals"][0];
