@@ -32,7 +32,7 @@ terraform-1.5:
       package: terraform=1.5.7=ha8f183a_1
       sha256: { amd64: f2dca67f2920dc91d969f54c9f540fd7c45cefad40a6a5012897e7c03e9d8d03 }
 
-# The minor version of the executor image, for the provider cache and Terragrunt tests.
+# The newest version that conda-forge has, for the provider cache and Terragrunt tests.
 terraform-1.15:
   program: terraform
   sources:

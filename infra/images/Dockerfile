@@ -67,7 +67,7 @@ ENV LICENSE_MIRROR=$LICENSE_MIRROR
 
 FROM fetching AS fetched-terraform
 ARG WITH_TERRAFORM
-ARG TERRAFORM_VERSION=1.15.9
+ARG TERRAFORM_VERSION=1.17.3
 ARG TERRAFORM_MIRROR=https://releases.hashicorp.com/terraform
 RUN if [ "$WITH_TERRAFORM" != false ]; then \
       file="terraform_${TERRAFORM_VERSION}_linux_$(dpkg --print-architecture).zip" \
@@ -79,7 +79,7 @@ RUN if [ "$WITH_TERRAFORM" != false ]; then \
     fi
 
 FROM fetching AS fetched-tofu
-ARG TOFU_VERSION=1.13.2
+ARG TOFU_VERSION=1.13.14
 ARG TOFU_MIRROR=https://github.com/opentofu/opentofu/releases/download
 RUN file="tofu_${TOFU_VERSION}_linux_$(dpkg --print-architecture).zip" \
     && /fetch/fetch.sh "$TOFU_MIRROR/v$TOFU_VERSION/$file" "$file" \
@@ -100,7 +100,7 @@ RUN architecture=$(dpkg --print-architecture) \
     && rm "$file"
 
 FROM fetching AS fetched-infracost
-ARG INFRACOST_VERSION=0.10.45
+ARG INFRACOST_VERSION=0.10.54
 ARG INFRACOST_MIRROR=https://github.com/infracost/infracost/releases/download
 # Infracost is released with debug information.
 RUN architecture=$(dpkg --print-architecture) \
@@ -115,7 +115,7 @@ RUN architecture=$(dpkg --print-architecture) \
     && rm "$file"
 
 FROM fetching AS fetched-helm
-ARG HELM_VERSIONS="3.21.4 4.2.4"
+ARG HELM_VERSIONS="3.22.2 4.3.3"
 ARG HELM_MIRROR=https://get.helm.sh
 RUN set -eu; \
     architecture=$(dpkg --print-architecture); \
@@ -129,7 +129,7 @@ RUN set -eu; \
     done
 
 FROM fetching AS fetched-kubectl
-ARG KUBECTL_VERSION=1.34.11
+ARG KUBECTL_VERSION=1.37.4
 ARG KUBECTL_MIRROR=https://dl.k8s.io/release
 RUN architecture=$(dpkg --print-architecture) \
     && file="kubectl_${KUBECTL_VERSION}_linux_$architecture" license="kubectl_${KUBECTL_VERSION}_LICENSE" \
@@ -151,6 +151,16 @@ RUN architecture=$(dpkg --print-architecture) \
     && install -D -m 0644 LICENSE /fetched/licenses/conftest/LICENSE \
     && rm "$file"
 
+FROM fetching AS fetched-aws
+ARG AWS_VERSION=2.44.11
+ARG AWS_MIRROR=https://awscli.amazonaws.com
+RUN file="aws_${AWS_VERSION}_linux_$(dpkg --print-architecture).zip" \
+    && /fetch/fetch.sh "$AWS_MIRROR/awscli-exe-linux-$(uname -m)-$AWS_VERSION.zip" "$file" \
+    && unzip -q "$file" \
+    && mv aws/dist /fetched/aws \
+    && install -m 0644 -t /fetched/aws aws/THIRD_PARTY_LICENSES /usr/share/common-licenses/Apache-2.0 \
+    && rm -rf "$file" aws /fetched/aws/awscli/examples
+
 FROM scratch AS fetched-tools
 COPY --from=fetched-terraform /fetched/ /
 COPY --from=fetched-tofu /fetched/ /
@@ -159,12 +169,13 @@ COPY --from=fetched-infracost /fetched/ /
 COPY --from=fetched-helm /fetched/ /
 COPY --from=fetched-kubectl /fetched/ /
 COPY --from=fetched-conftest /fetched/ /
+COPY --from=fetched-aws /fetched/ /
 
 # AWS updates the bundle in place, so it has no pinned checksum.
 FROM scratch AS fetched-rds-ca
 ADD https://truststore.pki.rds.amazonaws.com/global/global-bundle.pem /rds-ca.pem
 
-# The pattern /license[s] below accepts a replacement image that has no license files.
+# The patterns /license[s] and /aw[s] below accept a replacement image without these directories.
 FROM ${BINARIES_IMAGE} AS binaries
 FROM ${TOOLS_IMAGE} AS tools
 FROM ${RDS_CA_IMAGE} AS rds-ca
@@ -241,9 +252,9 @@ RUN --mount=type=bind,source=infra/images/checkov.txt,target=/checkov.txt \
 FROM python-runtime AS programs
 # hadolint ignore=DL3008
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends awscli curl jq make unzip \
+    && apt-get install -y --no-install-recommends curl jq make unzip \
     && apt-get clean \
-    && rm -rf /var/lib/apt/lists/* /usr/lib/python3/dist-packages/awscli/examples
+    && rm -rf /var/lib/apt/lists/*
 
 # One task definition runs every kind of work, so this image has every tool. There is no USER: the supervisor is root
 # so that it can start each run as a separate user without capabilities. It writes only to /work and /tmp.
@@ -251,9 +262,11 @@ FROM programs AS executor
 RUN --mount=type=bind,source=LICENSE,target=/LICENSE \
     install -D -m 0644 -t /usr/share/licenses/plumbline /LICENSE \
     && ln -s /opt/checkov/bin/checkov /usr/local/bin/checkov \
+    && ln -s /opt/aws/aws /usr/local/bin/aws \
     && install -d -m 0711 /work
-# Layers download in parallel, so the tools are split into five.
+# Layers download in parallel, so the tools are split into six.
 COPY --from=checkov /opt/checkov /opt/checkov
+COPY --from=tools /aw[s] /opt/aws/
 COPY --from=tools /bin/te* /usr/local/bin/
 COPY --from=tools /bin/t[^e]* /usr/local/bin/
 COPY --from=tools /bin/[^t]* /usr/local/bin/

@@ -137,7 +137,7 @@ use_test_tools() {
   export_tool PLUMBLINE_TEST_GITEA gitea
   export_tool PLUMBLINE_TEST_HELM3 helm3
   export_tool PLUMBLINE_TEST_HELM4 helm4
-  export_tool PLUMBLINE_TEST_IMAGE_TERRAFORM terraform-1.15
+  export_tool PLUMBLINE_TEST_NEWER_TERRAFORM terraform-1.15
   export_tool PLUMBLINE_TEST_LOCAL_PROVIDER local-provider
   export_tool PLUMBLINE_TEST_POSTGRESQL_PROVIDER postgresql-provider
   export_tool PLUMBLINE_TEST_RANDOM_PROVIDER random-provider

@@ -137,5 +137,16 @@ build_tools_image() {
     licensed+=("helm-$version")
   done
   for name in "${licensed[@]}"; do install -D -m 0644 /dev/stdin "$context/licenses/$name/LICENSE" <<<"License of $name"; done
-  build_image plumbline-tools:test --file - "$context" <<<$'FROM scratch\nCOPY . /'
+  # The AWS CLI's Python package stands in for AWS's own archive.
+  build_image plumbline-tools:test --build-arg PIP_INDEX_URL --build-arg "AWS=$(grep -Eo 'awscli==[0-9.]+' infra/tools.yaml)" \
+    --file - "$context" <<'DOCKERFILE'
+FROM plumbline-base:test AS aws
+ARG AWS
+ARG PIP_INDEX_URL
+RUN apt-get update && apt-get install -y --no-install-recommends python3-venv \
+    && python3 -m venv /opt/aws && /opt/aws/bin/pip install --no-cache-dir "$AWS" && ln -s bin/aws /opt/aws/aws
+FROM scratch
+COPY . /
+COPY --from=aws /opt/aws /aws
+DOCKERFILE
 }

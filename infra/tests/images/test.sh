@@ -50,12 +50,15 @@ write_mirror() {
   version=$(pinned CONFTEST_VERSION)
   archive tar conftest conftest LICENSE |
     publish "conftest/v$version/conftest_${version}_Linux_$machine.tar.gz" "conftest_${version}_$platform.tar.gz"
+  version=$(pinned AWS_VERSION)
+  archive zip aws aws/dist/aws aws/THIRD_PARTY_LICENSES |
+    publish "aws/awscli-exe-linux-$(uname -m)-$version.zip" "aws_${version}_$platform.zip"
 }
 
 # `build TARGET [DOCKER_BUILD_OPTION...]` builds plumbline-TARGET:downloads.
 build() {
   local name mirrors=()
-  for name in terraform tofu terragrunt infracost helm kubectl conftest license; do
+  for name in terraform tofu terragrunt infracost helm kubectl conftest aws license; do
     mirrors+=(--build-arg "${name^^}_MIRROR=http://127.0.0.1:$port/$name")
   done
   TAG=downloads BINARIES=$scratch/binaries RDS_CA_BUNDLE=$TEST_CA "$checkout/infra/scripts/images.sh" "$1" -- \
@@ -95,7 +98,7 @@ wait_for 30 "the mirror" curl -fsS "http://127.0.0.1:$port/"
 
 read -ra helms <<<"$(pinned HELM_VERSIONS)"
 open_source=(tofu terragrunt infracost kubectl conftest "${helms[@]/#/helm-}")
-run_open_source="tofu; terragrunt; infracost; conftest; /opt/tools/kubectl$(printf '; /opt/tools/%s/helm' "${helms[@]}")"
+run_open_source="tofu; terragrunt; infracost; conftest; aws; /opt/tools/kubectl$(printf '; /opt/tools/%s/helm' "${helms[@]}")"
 
 step "WITH_TERRAFORM=false neither downloads nor contains Terraform"
 for name in executor server; do WITH_TERRAFORM=false must_build "$name"; done

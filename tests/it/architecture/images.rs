@@ -61,6 +61,7 @@ fn images_have_the_versions_that_the_rest_of_the_tree_names() {
         ("infracost", image("INFRACOST_VERSION"), ".tar.gz"),
         ("conftest", image("CONFTEST_VERSION"), ".tar.gz"),
         ("kubectl", image("KUBECTL_VERSION"), ""),
+        ("aws", image("AWS_VERSION"), ".zip"),
     ];
     let helms = helms.into_iter().map(|version| ("helm", version, ".tar.gz"));
     for (program, version, ending) in programs.into_iter().chain(helms) {
@@ -95,12 +96,13 @@ fn one_image_has_the_tools_of_every_kind_of_work() {
         "tools /bin/t[^e]*",
         "tools /bin/[^t]*",
         "tools /tools/",
+        "tools /aw[s]",
     ] {
         assert!(image.contains(&format!("COPY --from={source} ")), "the image lacks {source}");
     }
     let tools = dockerfile.split("\nFROM ").find(|stage| stage.starts_with("scratch AS fetched-tools\n"));
     let tools = tools.expect("a stage that collects the tools");
-    for name in ["terraform", "tofu", "terragrunt", "infracost", "helm", "kubectl", "conftest"] {
+    for name in ["terraform", "tofu", "terragrunt", "infracost", "helm", "kubectl", "conftest", "aws"] {
         assert!(tools.contains(&format!("COPY --from=fetched-{name} ")), "the tools lack {name}");
     }
     assert!(image.contains("/usr/local/bin/checkov") && image.contains("PLUMBLINE_TOOL_DIRS=/opt/tools"));

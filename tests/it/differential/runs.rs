@@ -5,7 +5,7 @@
 use std::path::Path;
 
 use futures::StreamExt as _;
-use plumbline_test_support::executor::providers::{image_terraform_directory, local_provider_mirror};
+use plumbline_test_support::executor::providers::{local_provider_mirror, newer_terraform_directory};
 use serde_json::{Value, json};
 
 use super::features::{BACKEND, Configuration, TRACE, remote_state};
@@ -85,7 +85,7 @@ impl Sides {
         estate.plumb(&format!("var set AWS_ENDPOINT_URL {} --env", bucket.url), 0).await;
         files.iter().for_each(|(path, text)| write(&laptop.path().join(path), text));
         std::fs::create_dir(laptop.path().join("bin")).unwrap();
-        for program in [terragrunt, tofu, image_terraform_directory().join("terraform")] {
+        for program in [terragrunt, tofu, newer_terraform_directory().join("terraform")] {
             std::os::unix::fs::symlink(
                 &program,
                 laptop.path().join("bin").join(program.file_name().unwrap()),

@@ -7,7 +7,7 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_test_support::emulator::program::{Up, command, scratch};
 use plumbline_test_support::emulator::session::Session;
 use plumbline_test_support::executor::providers::{
-    Published, STACK, assert_used_image_terraform, image_terraform_directory,
+    Published, STACK, assert_used_newer_terraform, newer_terraform_directory,
 };
 use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
 use plumbline_test_support::polling::eventually;
@@ -37,7 +37,7 @@ async fn a_provider_is_downloaded_once_and_again_only_if_its_cached_copy_is_corr
     let mut up =
         command(&Vec::from_iter("up --fsync off --port 0 --store-port 0 --pg-port 0 --scan off".split(' ')));
     up.arg("--dir").arg(&home).arg("--cache").arg(scratch.path().join("cache"));
-    let tools = [image_terraform_directory(), tofu.path.with_file_name("")];
+    let tools = [newer_terraform_directory(), tofu.path.with_file_name("")];
     up.env("PLUMBLINE_TOOL_DIRS", std::env::join_paths(tools).unwrap());
     up.env("PLUMBLINE_TERRAFORM_REGISTRY", &registry.url).env("PLUMBLINE_TOFU_REGISTRY", &registry.url);
     let mut up = Up::spawn(up, &home).await;
@@ -54,7 +54,7 @@ async fn a_provider_is_downloaded_once_and_again_only_if_its_cached_copy_is_corr
         session.run(run["id"].as_str().unwrap(), status).await
     };
 
-    assert_used_image_terraform(&plan("planned").await);
+    assert_used_newer_terraform(&plan("planned").await);
     let object = cached(&home, *sha256).await;
     session.apply(workspace.as_str().unwrap()).await;
     assert_eq!(registry.provider_bytes(), *size_bytes, "the second plan and its apply use the cache");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use plumbline_test_support::executor::providers::{image_terraform_directory, local_provider_mirror};
+use plumbline_test_support::executor::providers::{local_provider_mirror, newer_terraform_directory};
 use serde_json::Value;
 
 use super::buckets::{ACCOUNT, Bucket};
@@ -165,7 +165,7 @@ async fn another_tool_plans_despite_required_versions_and_with_the_same_provider
     let estate = Estate::adjusted(&files, |options| {
         options.provider_mirror = Some(mirror.path().to_owned());
         options.tool_dirs.extend([
-            image_terraform_directory(),
+            newer_terraform_directory(),
             tofu.with_file_name(""),
             older.with_file_name(""),
         ]);

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use plumbline_emulator::Options;
-use plumbline_test_support::executor::providers::{assert_used_image_terraform, image_terraform_directory};
+use plumbline_test_support::executor::providers::{assert_used_newer_terraform, newer_terraform_directory};
 
 use super::buckets::{ACCOUNT, Bucket};
 use super::{Estate, installed};
@@ -30,7 +30,7 @@ pub(crate) fn with(terragrunt: &Path) -> impl FnOnce(&mut Options) {
         let directory = options.cache.join("terragrunt-only");
         std::fs::create_dir_all(&directory).expect("created");
         std::os::unix::fs::symlink(terragrunt, directory.join("terragrunt")).expect("linked");
-        options.tool_dirs.extend([directory, image_terraform_directory()]);
+        options.tool_dirs.extend([directory, newer_terraform_directory()]);
     }
 }
 
@@ -79,7 +79,7 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
         estate.plumb(&format!("workspace accept-backend {unit} --start-empty"), 0).await;
         estate.apply(unit).await;
     }
-    assert_used_image_terraform(&estate.newest().await);
+    assert_used_newer_terraform(&estate.newest().await);
 
     // `db` calls `get_repo_root`, which needs a Git work tree.
     estate.plumb("workspace update db --uploads plan", 0).await;
@@ -89,7 +89,7 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
     let state = bucket.find("app.tfstate").await.expect("the state is in the bucket");
     assert_eq!(state["outputs"]["id"]["value"], "app-of-db-of-vpc-of-none");
     // With changes, the exit code would be 2.
-    let terraform = image_terraform_directory().join("terraform");
+    let terraform = newer_terraform_directory().join("terraform");
     let plan = format!(
         "TG_TF_PATH='{}' '{}' plan -detailed-exitcode -no-color",
         terraform.display(),

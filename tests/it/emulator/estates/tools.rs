@@ -1,6 +1,6 @@
 //! What users see of actions, and of a switch between Terraform and OpenTofu.
 
-use plumbline_test_support::executor::providers::{image_terraform_directory, local_provider_mirror};
+use plumbline_test_support::executor::providers::{local_provider_mirror, newer_terraform_directory};
 
 use super::{Estate, installed};
 
@@ -20,7 +20,7 @@ async fn start(code: &str) -> Option<(Estate, tempfile::TempDir)> {
     let (mirror, tofu) = (local_provider_mirror()?, installed("PLUMBLINE_TEST_TOFU")?);
     let estate = Estate::adjusted(&[("app/main.tf", code)], |options| {
         options.provider_mirror = Some(mirror.path().to_owned());
-        options.tool_dirs.extend([image_terraform_directory(), tofu.with_file_name("")]);
+        options.tool_dirs.extend([newer_terraform_directory(), tofu.with_file_name("")]);
     })
     .await;
     Some((estate, mirror))

@@ -1,6 +1,6 @@
 //! A directory with one state per environment.
 
-use plumbline_test_support::executor::providers::image_terraform_directory;
+use plumbline_test_support::executor::providers::newer_terraform_directory;
 
 use super::buckets::Bucket;
 use super::terragrunt::{terragrunt, with};
@@ -27,7 +27,7 @@ async fn a_unit_that_terragrunt_applied_in_two_environments_is_imported_without_
     for stage in ["qa", "prod"] {
         let apply = format!(
             "rm -rf .terraform .terragrunt-cache; STAGE={stage} TG_TF_PATH='{}' '{}' apply -auto-approve",
-            image_terraform_directory().join("terraform").display(),
+            newer_terraform_directory().join("terraform").display(),
             terragrunt.display()
         );
         bucket.locally(&estate.work_tree().join("app"), &apply).await;

@@ -21,10 +21,10 @@ module "stack" {
 }
 "#;
 
-/// The directory of a Terraform with the executor image's minor version.
-pub fn image_terraform_directory() -> PathBuf {
-    let program = std::env::var_os("PLUMBLINE_TEST_IMAGE_TERRAFORM");
-    PathBuf::from(program.expect("`make test-e2e` sets PLUMBLINE_TEST_IMAGE_TERRAFORM")).with_file_name("")
+/// The directory of the newest Terraform that the tests install.
+pub fn newer_terraform_directory() -> PathBuf {
+    let program = std::env::var_os("PLUMBLINE_TEST_NEWER_TERRAFORM");
+    PathBuf::from(program.expect("`make test-e2e` sets PLUMBLINE_TEST_NEWER_TERRAFORM")).with_file_name("")
 }
 
 /// A mirror with `hashicorp/local` under the default registries of both tools. `None` if the provider is not installed.
@@ -42,15 +42,10 @@ pub fn local_provider_mirror() -> Option<tempfile::TempDir> {
     Some(mirror)
 }
 
-/// Requires that a run used the executor image's minor version of Terraform.
-pub fn assert_used_image_terraform(run: &serde_json::Value) {
+/// Requires that a run used the Terraform of [`newer_terraform_directory`].
+pub fn assert_used_newer_terraform(run: &serde_json::Value) {
     let version = run["tool_version"].as_str().expect("the run has a tool version");
-    let (minor, _) = version.rsplit_once('.').expect("a patch number");
-    let dockerfile = include_str!("../../../../infra/images/Dockerfile");
-    assert!(
-        dockerfile.contains(&format!("ARG TERRAFORM_VERSION={minor}.")),
-        "the image has no Terraform {minor}"
-    );
+    assert!(version.starts_with("1.15."), "the run used Terraform {version}");
 }
 
 /// A registry with the provider of [`STACK`].
@@ -86,7 +81,7 @@ impl Published {
         world.environment.push(("PLUMBLINE_TERRAFORM_REGISTRY".into(), self.registry.url.clone()));
         world
             .environment
-            .push(("PLUMBLINE_TOOL_DIRS".into(), image_terraform_directory().display().to_string()));
+            .push(("PLUMBLINE_TOOL_DIRS".into(), newer_terraform_directory().display().to_string()));
         world
     }
 }
