@@ -65,7 +65,7 @@ locals {
 
   # Lambda freezes idle and replaced execution environments with their connections open, so Postgres must end them.
   # The timeout outlasts any invocation, including the 20 s for which the pool reuses a connection without checking it.
-  # Another PGHOST is a pooler, which may reject the option.
+  # Another PGHOST is a pooler, which may reject the option. RDS Proxy also needs RDS_CA_BUNDLE (docs/operations/failover.md).
   session_environment = {
     for name, function in local.functions : name => contains(keys(local.extra_environment[name]), "PGHOST") ? {} : {
       PGOPTIONS = "-c idle_session_timeout=${function.timeout_seconds + 30}s"

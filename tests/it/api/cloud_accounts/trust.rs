@@ -87,6 +87,8 @@ async fn workload_identity_names_a_workspace_of_the_accounts_business_unit_or_a_
         assert!(kind == "aws-accounts" || apply.ends_with("--workspace web@dev"), "{apply}");
         assert_eq!(desk.call("GET", &of(&foreign), None).await.0, StatusCode::NOT_FOUND, "{kind}");
         let first = &desk.call("GET", &path, None).await.2["items"][0];
+        let enables_apis = first["text"].as_str().unwrap().starts_with("gcloud services enable iam.");
+        assert_eq!(enables_apis, kind == "gcp-projects", "{first}");
         assert!(first["notes"].to_string().contains("need an HTTPS issuer"), "{first}");
     }
     // Each service whose trust names the branch causes a warning when the branch changes.
@@ -128,6 +130,8 @@ async fn each_workspace_gets_its_own_vault_role_for_all_of_its_vault_audiences()
         assert_eq!(role["bound_claims"], json!({ "sub": subjects, "branch": "main" }));
         assert_eq!(role["bound_audiences"], json!(["one", "two"]));
         assert_eq!([&role["token_ttl"], &role["token_max_ttl"]], [4 * 3600; 2]);
+        let snippets = desk.call("GET", &path, None).await.2.to_string();
+        assert!(snippets.contains("`max_lease_ttl_seconds = 14400`"), "{snippets}");
         let policy = role["token_policies"][1].as_str().unwrap();
         let child_tokens = format!("policy write {policy} - <<'HCL'\npath \"auth/token/create\"");
         assert!(

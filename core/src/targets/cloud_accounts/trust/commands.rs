@@ -64,7 +64,8 @@ pub(super) fn gcp(runs: Runs<'_>, provider: &str, client_email: &str) -> Vec<Tru
     let pool = provider.rsplit_once("/providers/").map_or(provider, |(pool, _)| pool);
     let condition = format!(r#"assertion.phase != "apply" || assertion.branch == {}"#, json!(runs.branch()));
     let create = format!(
-        "gcloud iam workload-identity-pools create {pool}\n\
+        "gcloud services enable iam.googleapis.com iamcredentials.googleapis.com sts.googleapis.com\n\
+         gcloud iam workload-identity-pools create {pool}\n\
          gcloud iam workload-identity-pools providers create-oidc {provider} \\\n  \
          --issuer-uri {} --attribute-mapping google.subject=assertion.sub \\\n  --attribute-condition {}",
         shell_word(runs.issuer),
@@ -84,6 +85,7 @@ pub(super) fn gcp(runs: Runs<'_>, provider: &str, client_email: &str) -> Vec<Tru
     ];
     vec![
         TrustSnippet::new("issuer", "Workload identity pool and provider, once for the project", create)
+            .note("Select the pool's project first, with `gcloud config set project`.")
             .note(runs.issuer_note())
             .note(runs.branch_note())
             .note(ONLY_TRACKED_BRANCH),
@@ -141,9 +143,14 @@ fn vault(runs: Runs<'_>, subjects: &[String], audiences: &BTreeSet<&str>, ttl: D
          vault write auth/jwt/role/{name} - <<'JSON'\n{role:#}\nJSON",
         shell_word(runs.issuer),
     );
+    let child_token = format!(
+        "Set `skip_child_token = true` in the provider. Otherwise it uses the second policy to create a child token, which \
+         expires after 20 minutes unless you set `max_lease_ttl_seconds = {}`.",
+        ttl.as_secs()
+    );
     TrustSnippet::new("vault", "Vault role of the workspace", text)
         .note("Replace POLICY with the Vault policy for the workspace's secrets. The first two commands are needed once.")
-        .note("The provider creates a child token. With `skip_child_token = true`, it does not need the second policy.")
+        .note(child_token.as_str())
         .note(format!("Set `role = \"{name}\"` in the provider's `auth_login_jwt` block.").as_str())
 }
 
