@@ -65,6 +65,16 @@ async fn a_failed_check_is_replaced_only_by_a_run_of_the_same_workflow() {
 }
 
 #[tokio::test]
+async fn an_app_reacts_to_a_comment_with_the_issues_permission() {
+    let (fake, forge) = start(Github).await;
+    let comment = fake.comment(BOB, 1, "plumb plan").await;
+
+    forge.react(1, comment).await.unwrap();
+
+    assert_eq!(fake.reactions(comment).await, ["eyes"]);
+}
+
+#[tokio::test]
 async fn a_new_token_and_uncomputed_mergeability_are_waited_for() {
     for kind in [Github, Gitlab] {
         let (fake, forge) = start(kind).await;

@@ -21,6 +21,8 @@ pub(super) const REPORTING: Permissions = &[("pull_requests", "write"), ("status
 pub(super) const CHECKS: Permissions = &[("checks", "read")];
 /// Needed only to apply before merge after a workflow has failed and then run again.
 pub(super) const ACTIONS: Permissions = &[("actions", "read")];
+/// GitHub lists a reaction to a pull request's comment under this permission alone.
+pub(super) const REACTING: Permissions = &[("issues", "write"), ("pull_requests", "write")];
 /// Needed only to merge automatically.
 pub(super) const MERGING: Permissions = &[("contents", "write"), ("pull_requests", "write")];
 /// Needed only to apply before merge: a branch and its protection are part of the contents.

@@ -68,6 +68,14 @@ impl Github {
         }
     }
 
+    /// A client with optional permissions, or the main client if the App lacks them.
+    async fn preferred_http(&self, permissions: Permissions) -> Result<Http, ForgeError> {
+        match self.http_with(permissions).await {
+            Err(ForgeError::Refused(_)) => self.http().await,
+            other => other,
+        }
+    }
+
     async fn polling_http(&self) -> Result<Http, ForgeError> {
         match &self.installation {
             Some(installation) => installation.polling_client(&self.connection).await,

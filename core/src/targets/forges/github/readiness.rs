@@ -120,11 +120,8 @@ impl Github {
         P: serde::de::DeserializeOwned + Into<Vec<T>>,
         T: Send,
     {
-        let http = match self.http_with(permissions).await {
-            // A public repository needs no permission, so the main token may still work.
-            Err(ForgeError::Refused(_)) => self.http().await?,
-            other => other?,
-        };
+        // A public repository needs no permission, so the main token may still work.
+        let http = self.preferred_http(permissions).await?;
         match http.all_in::<P, T>(path).await {
             Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
                 tracing::warn!(error = %why, "failed to read the checks of a commit");

@@ -7,8 +7,8 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 
-use super::Github;
 use super::responses::PullReview;
+use super::{Github, app};
 use crate::formats::text::percent_encode;
 use crate::targets::forges::obstacles;
 use crate::targets::forges::wire::{self, Dated, IssueComment};
@@ -113,7 +113,7 @@ impl Github {
 
     /// Reacts to a comment of any kind.
     pub(super) async fn add_reaction(&self, number: i64, id: i64) -> Result<(), ForgeError> {
-        let (http, own_id) = (self.http().await?, id & !(SUMMARY_BIT | INLINE_BIT));
+        let (http, own_id) = (self.preferred_http(app::REACTING).await?, id & !(SUMMARY_BIT | INLINE_BIT));
         if id & SUMMARY_BIT != 0 {
             let review: Node =
                 http.get(&format!("{}/pulls/{number}/reviews/{own_id}", self.repository)).await?;

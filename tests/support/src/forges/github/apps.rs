@@ -45,6 +45,7 @@ pub(super) fn permits(permissions: &Value, call: &Call) -> bool {
         ["repos", _, _, "pulls", _, "merge" | "merge-async", ..] | ["repos", _, _, "branches", ..] => {
             "contents"
         }
+        ["repos", _, _, "issues", "comments", _, "reactions"] => "issues",
         ["repos", _, _, "pulls" | "issues", ..] => "pull_requests",
         ["repos", _, _, "commits", _, "check-runs"] => "checks",
         ["repos", _, _, "commits" | "statuses", ..] => "statuses",
