@@ -29,7 +29,27 @@ resource "aws_lambda_function_recursion_config" "this" {
 }
 
 locals {
-  schedules = { reconciler = "rate(1 minute)", drift = "rate(5 minutes)" }
+  # Lambda deactivates a function in a VPC after weeks without an invocation, and then rejects requests while it restores it.
+  # So those that answer users get a daily request for a path that they do not serve.
+  kept_active = setsubtract(local.http_functions, ["console"])
+  daily_request = jsonencode({
+    version        = "2.0"
+    routeKey       = "$default"
+    rawPath        = "/keep-active"
+    rawQueryString = ""
+    headers        = { host = "localhost" }
+    requestContext = {
+      stage     = "$default"
+      timeEpoch = 0
+      http      = { method = "GET", path = "/keep-active", protocol = "HTTP/1.1", sourceIp = "127.0.0.1" }
+    }
+    isBase64Encoded = false
+  })
+
+  schedules = merge(
+    { reconciler = "rate(1 minute)", drift = "rate(5 minutes)" },
+    { for name in local.kept_active : name => "rate(1 day)" },
+  )
 }
 
 resource "aws_cloudwatch_event_rule" "schedule" {
@@ -52,8 +72,9 @@ resource "aws_lambda_permission" "schedule" {
 resource "aws_cloudwatch_event_target" "schedule" {
   for_each = local.schedules
 
-  rule = aws_cloudwatch_event_rule.schedule[each.key].name
-  arn  = local.deployed[each.key].arn
+  rule  = aws_cloudwatch_event_rule.schedule[each.key].name
+  arn   = local.deployed[each.key].arn
+  input = contains(local.kept_active, each.key) ? local.daily_request : null
 
   depends_on = [aws_lambda_permission.schedule]
 }

@@ -55,6 +55,18 @@ run "defaults_share_one_nat_gateway_and_fit_the_connection_budget" {
   }
 }
 
+run "functions_behind_the_gateway_are_kept_active" {
+  command = plan
+
+  assert {
+    condition = alltrue([
+      for name in ["api", "callback", "signin", "tfstate", "webhooks"] :
+      jsondecode(aws_cloudwatch_event_target.schedule[name].input).requestContext.http.method == "GET"
+    ])
+    error_message = "Each function in the VPC that serves HTTP needs a daily request."
+  }
+}
+
 run "production_data_is_protected" {
   command = plan
 
