@@ -29,6 +29,8 @@ resource "aws_lambda_function_recursion_config" "this" {
 }
 
 locals {
+  schedules = { reconciler = "rate(1 minute)", drift = "rate(5 minutes)" }
+
   # Lambda deactivates a function in a VPC after weeks without an invocation, and then rejects requests while it restores it.
   # So those that answer users get a daily request for a path that they do not serve.
   kept_active = setsubtract(local.http_functions, ["console"])
@@ -46,21 +48,18 @@ locals {
     isBase64Encoded = false
   })
 
-  schedules = merge(
-    { reconciler = "rate(1 minute)", drift = "rate(5 minutes)" },
-    { for name in local.kept_active : name => "rate(1 day)" },
-  )
+  rates = merge(local.schedules, { for name in local.kept_active : name => "rate(1 day)" })
 }
 
 resource "aws_cloudwatch_event_rule" "schedule" {
-  for_each = local.schedules
+  for_each = local.rates
 
   name                = "${var.name}-${each.key}"
   schedule_expression = each.value
 }
 
 resource "aws_lambda_permission" "schedule" {
-  for_each = local.schedules
+  for_each = local.rates
 
   statement_id  = "schedule"
   function_name = local.deployed[each.key].name
@@ -70,7 +69,7 @@ resource "aws_lambda_permission" "schedule" {
 }
 
 resource "aws_cloudwatch_event_target" "schedule" {
-  for_each = local.schedules
+  for_each = local.rates
 
   rule  = aws_cloudwatch_event_rule.schedule[each.key].name
   arn   = local.deployed[each.key].arn
