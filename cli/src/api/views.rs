@@ -19,22 +19,21 @@ use serde_json::Value;
 pub use administration::Invite;
 pub(crate) use administration::{
     ApiKey, AuthConfig, BusinessUnit, CiTrustRule, ConfigChange, GitCredential, GitCredentialTest,
-    GitCredentialUsage, Hold, InstallationStatus, IssuerKey, JwtSecret, MaskedSecret, Me, Membership,
-    MintedApiKey, RestoreFinding, RestoreProgress, RotatedIssuerKey, Session, Tunable, User, UsingWorkspace,
+    GitCredentialUsage, Hold, InstallationStatus, IssuerKey, JwtSecret, Me, MintedApiKey, RestoreProgress,
+    RotatedIssuerKey, Session, Tunable, User,
 };
 pub(crate) use git::{
-    ChangelogEntry, ConnectedRepository, Delivery, ForgeIdentity, ForgeLinkCode, PullRequest,
-    PullRequestWorkspace, Repository, SyncResult, WorkspaceGit,
+    ChangelogEntry, ConnectedRepository, Delivery, ForgeIdentity, ForgeLinkCode, PullRequest, Repository,
+    SyncResult, WorkspaceGit,
 };
 pub(crate) use plumbline_core::delivery::runs::{CarryOver, Waiting};
 pub(crate) use plumbline_core::formats::plans::AttributeChange;
 pub(crate) use policies::{Policy, PolicyTest, PolicyVerification};
 pub use states::StateOutput;
 pub(crate) use states::{
-    LockWaiter, QuarantinedState, Resource, StateConsumer, StateConsumers, StateDiff, StateLock,
-    StateOutputs, StateVersion,
+    LockWaiter, QuarantinedState, Resource, StateConsumers, StateDiff, StateLock, StateOutputs, StateVersion,
 };
-pub(crate) use variables::{Attachment, Effective, EffectiveVariable, Variable, VariableSet, VariableSource};
+pub(crate) use variables::{Attachment, Effective, EffectiveVariable, Variable, VariableSet};
 
 /// A Terraform directory in one place.
 #[derive(Clone, Debug, Deserialize)]

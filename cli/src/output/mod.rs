@@ -8,10 +8,8 @@ mod screen;
 mod table;
 mod time;
 
-pub(crate) use ask::{choose, is_interactive, read_token_line};
-pub(crate) use ask::{confirm, read_secret_line};
-pub(crate) use clean::clean;
-pub(crate) use clean::{one_line, plain};
+pub(crate) use ask::{choose, confirm, is_interactive, read_secret_line, read_token_line};
+pub(crate) use clean::{clean, one_line, plain};
 pub(crate) use progress::Progress;
 pub(crate) use screen::{Screen, Tone};
 pub(crate) use table::{Table, facts};

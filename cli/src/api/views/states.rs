@@ -120,7 +120,6 @@ pub(crate) struct StateLock {
     pub lock_id: Option<String>,
     pub info: Option<Value>,
     pub run_id: Option<String>,
-    pub run_url: Option<String>,
     pub locked_at: Option<DateTime<Utc>>,
     pub workspace_lock: Option<Locked>,
     #[serde(default)]

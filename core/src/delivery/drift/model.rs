@@ -135,7 +135,7 @@ pub struct FleetDriftScan {
     pub requested: i64,
     /// Workspaces for which no check starts now.
     pub skipped: i64,
-    /// IDs of the workspaces that will be checked. Older servers omit this field.
+    /// IDs of the workspaces that will be checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub workspace_ids: Option<Vec<WorkspaceId>>,
 }

@@ -12,23 +12,21 @@ import { WindowFields } from "@/features/policies/WindowFields";
 import { readWindow } from "@/features/policies/windows";
 import { HeldApplies } from "@/features/runs/HeldApplies";
 import { DryRun } from "./DryRun";
-import { LISTS, MAX_RISKS, type Settings } from "./sentences";
+import { MAX_RISKS, type Settings } from "./sentences";
 
-function read(values: FormValues, rule?: Settings): Settings {
-  const settings: Settings = {
+function read(values: FormValues): Settings {
+  return {
     name: values.text("name"),
     selector: readSelector(values),
     max_risk: values.text<Schema<"RiskClass">>("max_risk"),
     max_changes: values.number("max_changes") ?? null,
     max_cost_increase: values.number("max_cost_increase") ?? null,
     currency: values.text("currency").toUpperCase(),
-    ...readWindow(values, rule),
+    limits: values.lines("limits"),
+    waivers: values.lines("waivers"),
+    allow: values.lines("allow"),
+    ...readWindow(values),
   };
-  // An older server refuses a list that it does not know, even an empty one.
-  for (const [list] of LISTS) {
-    if (values.text(list) || rule?.[list]?.length) settings[list] = values.lines(list);
-  }
-  return settings;
 }
 
 export function AutoApplyDialog({
@@ -42,7 +40,7 @@ export function AutoApplyDialog({
   const [preview, setPreview] = useState<{ settings?: Settings; error?: unknown }>({});
 
   function save(values: FormValues): Promise<unknown> {
-    const body = read(values, rule);
+    const body = read(values);
     return rule
       ? api.patch("/api/v1/auto-apply-rules/{id}", { path: { id: rule.id }, body, version: values.version })
       : api.post("/api/v1/auto-apply-rules", { body });

@@ -72,10 +72,9 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
       not_author: values.flag("not_author"),
       users: values.all("approvers"),
       teams: values.all("teams"),
-      ...readWindow(values, rule),
+      ...readWindow(values),
       confirm_windows: values.flag("confirm_windows") || undefined,
-      // An older server refuses the field.
-      early_votes: values.flag("early_votes") || (rule?.early_votes ? false : undefined),
+      early_votes: values.flag("early_votes"),
     };
     try {
       return await (rule

@@ -10,7 +10,7 @@ export function selectorOf({ environment, selector }: Limits): Schema<"Selector"
   return ["", "all workspaces"].includes(describeSelector(both)) ? undefined : both;
 }
 
-/** The limits that `SelectorFields` holds. One environment is sent as `environment`, which older clients show. */
+/** The limits that `SelectorFields` holds. One environment is sent as `environment`. */
 export function readLimits(values: FormValues): Limits {
   const { environments = [], ...rest } = readSelector(values);
   const environment = environments.length === 1 ? environments[0] : undefined;

@@ -16,8 +16,6 @@ test("a window with other hours is read, described and removed", () => {
   expect(describeWindow(timed)).toBe(
     "on Mon from 22:00 to 04:00 the next day and on Fri from 09:00 to 12:00 (UTC)",
   );
-  expect(readWindow(form(MONDAY), timed).other_hours).toEqual([]);
-  expect(readWindow(form(MONDAY))).not.toHaveProperty("other_hours");
-  expect(readWindow(form(""), timed)).toEqual({ window: null });
-  expect(readWindow(form(""))).toEqual({});
+  expect(readWindow(form(MONDAY)).other_hours).toEqual([]);
+  expect(readWindow(form(""))).toEqual({ window: null });
 });

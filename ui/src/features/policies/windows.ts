@@ -11,17 +11,16 @@ export interface Timed {
   other_hours?: Schema<"OtherHours">[];
 }
 
-/** Reads `WindowFields`. A field that was empty and stays empty is omitted, because an older server refuses it. */
-export function readWindow(values: FormValues, stored?: Timed): Timed {
-  if (!values.flag("has_window")) return stored?.window ? { window: null } : {};
+/** Reads `WindowFields`. */
+export function readWindow(values: FormValues): Timed {
+  if (!values.flag("has_window")) return { window: null };
   function period(name: string): Schema<"OtherHours"> {
     const days = values.all<Schema<"Weekday">>(`${name}.days`);
     if (days.length === 0) throw invalidField(`${name}.days`, "Choose at least one day.");
     return { days, from: values.text(`${name}.from`), to: values.text(`${name}.to`) };
   }
   const window = { ...period("window"), zone: values.text("window.zone") };
-  const others = values.all("periods").map(period);
-  return others.length > 0 || stored?.other_hours?.length ? { window, other_hours: others } : { window };
+  return { window, other_hours: values.all("periods").map(period) };
 }
 
 /** Such as "on Mon, Tue from 09:00 to 17:00 and on Fri from 09:00 to 12:00 (UTC)". */

@@ -57,7 +57,7 @@ function effectOf(run: Facts, plan: Plan | undefined, leading: Schema<"PlanChang
   const clause = (stem: string, amount: number, noun: string) =>
     amount > 0 ? [`${verb(stem)} ${count(amount, noun)}`] : [];
 
-  // A change that cannot be classified has every risk class. So has a provider action in a plan of 0.4.0 or earlier.
+  // A change that cannot be classified has every risk class. So has a provider action in some stored plans.
   const oldActions = leading.filter(
     ({ kind, risk }) => kind === "invocation" && risk.includes("stateful_destroy"),
   );

@@ -33,8 +33,7 @@ export function ScheduleDialog({ workspace, schedule, onClose }: Props): ReactNo
       command: values.text<Command>("command"),
       cron: values.text("cron"),
       time_zone: values.text("time_zone"),
-      // An older server refuses the field.
-      auto_approve: values.flag("auto_approve") || (schedule?.auto_approve ? false : undefined),
+      auto_approve: values.flag("auto_approve"),
     };
     return schedule
       ? api.patch("/api/v1/schedules/{id}", { path: { id: schedule.id }, body, version: values.version })

@@ -17,8 +17,6 @@ export function useDeclarations(id: string, enabled = true): Code {
     async (api) => {
       const task = await api.post("/api/v1/workspaces/{id}/declarations", { path: { id } });
       const found = await taskResult<Schema<"Declarations">>(api, task);
-      // During an upgrade, an older function answers this task with branches.
-      if (!Array.isArray(found.variables)) throw new Error("Plumbline is being upgraded. Try again later.");
       // The task updates whether the state must be adopted.
       void queryClient.invalidateQueries({ queryKey: [unit, "/api/v1/workspaces/{id}"] });
       return found;

@@ -20,8 +20,8 @@ import { KINDS } from "./WorkspaceFields";
 import styles from "./Workspaces.module.css";
 import { orderOf, WorkspacesTable } from "./WorkspacesTable";
 
-/** Filters of earlier releases, which show only while a link sets them. */
-const RELEASED_FILTERS = { health: "Health", drift: "Drift", last_run: "Last run", blocked: "Blocked" };
+/** Filters that show only while a link sets them. */
+const LINK_FILTERS = { health: "Health", drift: "Drift", last_run: "Last run", blocked: "Blocked" };
 
 function filtersOf(search: Search) {
   return {
@@ -144,7 +144,7 @@ export function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): Rea
         options={[[NEEDS_ATTENTION.join(","), "Needs attention"], ...STATUS_OPTIONS]}
       />
       {search.rule && <RuleFilter />}
-      {Object.entries(RELEASED_FILTERS).map(([name, label]) => {
+      {Object.entries(LINK_FILTERS).map(([name, label]) => {
         const value = search[name];
         return (
           value && (
