@@ -224,11 +224,10 @@ fn the_api_library_has_no_unit_test_that_would_never_run() {
 
 #[test]
 fn what_the_commands_of_the_cli_import_knows_no_command() {
-    const ROOTS: [&str; 7] = ["directory.rs", "help.rs", "lib.rs", "references.rs", "tree/"];
+    const ROOTS: [&str; 5] = ["directory.rs", "help.rs", "lib.rs", "references.rs", "tree/"];
     for (file, code) in super::stages::files("cli/src") {
         let name = file.trim_start_matches("cli/src/");
-        let above: &[&str] =
-            if name.starts_with("commands/") { &["args", "tree"] } else { &["args", "tree", "commands"] };
+        let above: &[&str] = if name.starts_with("commands/") { &["tree"] } else { &["tree", "commands"] };
         let is_root = ROOTS.iter().any(|root| name.starts_with(root));
         assert!(is_root || !above.iter().any(|module| code.contains(&format!("crate::{module}"))), "{file}");
     }
