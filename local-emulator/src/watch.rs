@@ -104,7 +104,8 @@ impl Watch {
 fn link_sources(checkout: &Path, directory: &Path) -> anyhow::Result<PathBuf> {
     let sources = directory.join("sources");
     std::fs::create_dir_all(&sources)?;
-    for name in ["core", "functions"] {
+    // Cargo finds its configuration by the working directory.
+    for name in [".cargo", "core", "functions"] {
         ensure!(checkout.join(name).is_dir(), "--watch must run in the root of a Plumbline checkout");
         let _ = std::fs::remove_file(sources.join(name));
         std::os::unix::fs::symlink(checkout.join(name), sources.join(name))?;
