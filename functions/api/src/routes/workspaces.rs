@@ -29,7 +29,7 @@ use plumbline_core::targets::workspaces::{
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::body::{Body, Path, Query, invalid_field};
+use crate::body::{Body, Path, Query, decode, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
