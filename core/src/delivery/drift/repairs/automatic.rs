@@ -13,7 +13,7 @@ use crate::formats::actions::Action;
 use crate::formats::ids::RunId;
 use crate::formats::notices::{DRIFT_REPAIR_REFUSED, DRIFT_REPAIR_STOPPED, Notice};
 use crate::platform::access::Actor;
-use crate::platform::audit::{self, Action, Entry};
+use crate::platform::audit::{self, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::targets::variables::VariableError;
 use crate::targets::workspaces::Workspace;
@@ -66,7 +66,7 @@ async fn stop(tx: &Tx<'_>, deps: &Deps, check: &Run, reason: &str) -> Result<(),
     let entry = Entry::new(
         Some(unit),
         Actor::System,
-        Action::DriftRepairStop,
+        audit::Action::DriftRepairStop,
         "workspace",
         id,
         json!({ "reason": reason }),

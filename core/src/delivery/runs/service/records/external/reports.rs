@@ -19,7 +19,7 @@ use crate::formats::states::locations::BackendLocation;
 use crate::formats::text::abridge;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::audit::{self, Action, Entry};
+use crate::platform::audit::{self, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::state_backend::tfstates::pins::{self, Found, Pin};
 use crate::state_backend::tfstates::service::{BegunCopy, StagedCopy, check_copy, find_head};
@@ -89,8 +89,14 @@ pub async fn report(
         if lineage != pinned {
             let details = json!({ "location": found.location.to_string(), "lineage": lineage });
             let unit = Some(workspace.business_unit_id);
-            pinning =
-                Some(Entry::new(unit, Actor::System, Action::StatePin, "tfstate", workspace.id, details));
+            pinning = Some(Entry::new(
+                unit,
+                Actor::System,
+                audit::Action::StatePin,
+                "tfstate",
+                workspace.id,
+                details,
+            ));
         }
     }
     let mut begun = None;
