@@ -118,8 +118,10 @@ fn create_certificate(certificate_file: &Path, key_file: &Path) -> anyhow::Resul
 
 fn load_certificate(certificate_file: &Path, key_file: &Path) -> anyhow::Result<TlsAcceptor> {
     let certificate = CertificateDer::from_pem_file(certificate_file)?;
-    let config = rustls::ServerConfig::builder()
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate], PrivateKeyDer::from_pem_file(key_file)?)?;
+    let config =
+        rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_single_cert(vec![certificate], PrivateKeyDer::from_pem_file(key_file)?)?;
     Ok(TlsAcceptor::from(Arc::new(config)))
 }

@@ -38,13 +38,16 @@ impl FakeCluster {
         let mut roots = rustls::RootCertStore::empty();
         roots.add(certificates::read(&at.join("ca.pem")).remove(0)).unwrap();
         let clients = rustls::server::WebPkiClientVerifier::builder(roots.into());
-        let config = rustls::ServerConfig::builder()
-            .with_client_cert_verifier(clients.allow_unauthenticated().build().unwrap())
-            .with_single_cert(
-                certificates::read(&at.join("server.pem")),
-                certificates::read_key(&at.join("server.key")),
-            )
-            .unwrap();
+        let config =
+            rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+                .with_safe_default_protocol_versions()
+                .unwrap()
+                .with_client_cert_verifier(clients.allow_unauthenticated().build().unwrap())
+                .with_single_cert(
+                    certificates::read(&at.join("server.pem")),
+                    certificates::read_key(&at.join("server.key")),
+                )
+                .unwrap();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("https://{}", listener.local_addr().unwrap());
         let (known, shown) = (Arc::new(Mutex::new(String::new())), Arc::new(Mutex::new(Vec::new())));

@@ -68,13 +68,16 @@ impl Smtpd {
         authority(at, "ca");
         authority(at, "other");
         certificate(at, "server", Some("localhost"));
-        let config = rustls::ServerConfig::builder()
-            .with_no_client_auth()
-            .with_single_cert(
-                certificates::read(&at.join(name).with_extension("pem")),
-                certificates::read_key(&at.join(name).with_extension("key")),
-            )
-            .unwrap();
+        let config =
+            rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+                .with_safe_default_protocol_versions()
+                .unwrap()
+                .with_no_client_auth()
+                .with_single_cert(
+                    certificates::read(&at.join(name).with_extension("pem")),
+                    certificates::read_key(&at.join(name).with_extension("key")),
+                )
+                .unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let inner = Arc::new(Inner {

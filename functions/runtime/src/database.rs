@@ -168,7 +168,9 @@ fn from_parts(environment: &Environment) -> Result<String, SettingError> {
 fn client_config(environment: &Environment, tls: Tls) -> Result<ClientConfig, SettingError> {
     let provider = default_provider();
     let (roots, algorithms) = (roots(environment)?, provider.signature_verification_algorithms);
-    let builder = ClientConfig::builder();
+    let builder = ClientConfig::builder_with_provider(provider.into())
+        .with_safe_default_protocol_versions()
+        .expect("aws-lc-rs supports the default TLS versions");
     let builder = if tls == Tls::VerifyCa {
         builder.dangerous().with_custom_certificate_verifier(Arc::new(ChainVerifier { roots, algorithms }))
     } else {

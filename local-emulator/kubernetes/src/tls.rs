@@ -37,7 +37,10 @@ pub(crate) fn acceptor(identity: &str) -> anyhow::Result<TlsAcceptor> {
     let certificate = CertificateDer::from_pem_slice(identity.as_bytes()).context("no certificate")?;
     let key = PrivateKeyDer::from_pem_slice(identity.as_bytes()).context("no private key")?;
     let config =
-        rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key)?;
+        rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_single_cert(vec![certificate], key)?;
     Ok(TlsAcceptor::from(Arc::new(config)))
 }
 

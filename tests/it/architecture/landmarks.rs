@@ -1,7 +1,6 @@
 //! What a stranger looks for is where they look: documents, guides, targets, a line for every folder.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::process::Command;
 
 use plumbline_test_sources::root;

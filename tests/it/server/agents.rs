@@ -155,7 +155,13 @@ async fn intercepting_proxy(directory: &Path, port: u16) -> String {
     certificates::certificate(directory, "proxy", Some("plumbline.test"));
     let chain = certificates::read(&directory.join("proxy.pem"));
     let key = certificates::read_key(&directory.join("proxy.key"));
-    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
+    let config =
+        rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_single_cert(chain, key)
+            .unwrap();
     let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(config));
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

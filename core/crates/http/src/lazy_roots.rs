@@ -9,7 +9,9 @@ use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 use rustls_platform_verifier::Verifier;
 
 pub(crate) fn config() -> ClientConfig {
-    ClientConfig::builder()
+    ClientConfig::builder_with_provider(default_provider().into())
+        .with_safe_default_protocol_versions()
+        .expect("aws-lc-rs supports the default TLS versions")
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(LazyVerifier))
         .with_no_client_auth()

@@ -51,7 +51,13 @@ fn certify(directory: &Path) -> TlsAcceptor {
         certificates::read(&directory.join("cloud.pem")),
         certificates::read_key(&directory.join("cloud.key")),
     );
-    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
+    let config =
+        rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_single_cert(chain, key)
+            .unwrap();
     TlsAcceptor::from(Arc::new(config))
 }
 
