@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plumbline_formats::assets::{ScanEvent, ScanPosition, ScanReport};
 use plumbline_formats::protocol::{
-    InventoryAccess, InventoryBundle, RunPhase, SCAN_REPORT_BYTES_MAX, ScanProgress, TokenFor, VERSION,
+    InventoryAccess, InventoryBundle, RunPhase, SCAN_REPORT_BYTES_MAX, ScanProgress, TokenFor,
 };
 use plumbline_listers::{Access, ListError, Lister};
 use tokio::time::Instant;
@@ -49,8 +49,8 @@ struct Scan<'a> {
 impl Scan<'_> {
     /// The control plane limits the number of pages.
     async fn run(mut self, mut stop: StopSignal) -> Result<(), StepError> {
-        if self.bundle.protocol != VERSION || self.bundle.task_id != self.settings.task_id {
-            return Err(StepError::Permanent("task ID or protocol version mismatch".into()));
+        if self.bundle.task_id != self.settings.task_id {
+            return Err(StepError::Permanent("the ticket belongs to another task".into()));
         }
         let mut next = Some(self.bundle.position.clone());
         while let Some(ScanPosition { step, cursor }) = next {
