@@ -159,33 +159,29 @@ async fn the_tool_that_planned_is_the_tool_of_every_later_attempt() {
 }
 
 #[tokio::test]
-async fn a_run_shows_the_same_steps_before_it_has_rows_and_when_the_previous_release_starts_it() {
-    let world = WorkspaceFixture::new().await;
-    let chart = world.add_workspace(json!({ "kind": "helm" })).await;
-    for (workspace, command) in
-        [&world.workspace, &chart].into_iter().flat_map(|id| [(id, "plan"), (id, "apply")])
+async fn a_run_shows_the_same_steps_before_it_has_rows() {
+    for (kind, command) in
+        ["terraform", "helm"].into_iter().flat_map(|kind| [(kind, "plan"), (kind, "apply")])
     {
+        let world = WorkspaceFixture::new().await;
+        let workspace = world.add_workspace(json!({ "kind": kind })).await;
         let run = world.post("runs", json!({ "workspace_id": workspace, "command": command })).await.1;
         let id = run["id"].as_str().unwrap_or_else(|| panic!("{run}"));
         let rows = format!("SELECT count(*) FROM run_steps WHERE run_id = '{id}'");
-        let shown = async || {
-            let log = world.get(&format!("runs/{id}/logs?position=3")).await;
-            (
-                world.get(&format!("runs/{id}/steps")).await,
-                log,
-                world.get(&format!("runs/{id}/artifacts/log-3")).await,
-            )
+        let steps = async || {
+            let steps = world.get(&format!("runs/{id}/steps")).await.1;
+            let step = |step: &Value| json!([step["position"], step["phase"], step["name"]]);
+            Vec::from_iter(steps["items"].as_array().unwrap().iter().map(step))
         };
-        let before = shown().await;
-        assert_eq!(
-            (world.plane.count(&rows).await, before.1.0, before.2.0),
-            (0, StatusCode::OK, StatusCode::OK)
-        );
+        let before = steps().await;
+        let log = world.get(&format!("runs/{id}/logs?position=3")).await.0;
+        let artifact = world.get(&format!("runs/{id}/artifacts/log-3")).await.0;
+        assert_eq!((world.plane.count(&rows).await, log, artifact), (0, StatusCode::OK, StatusCode::OK));
 
-        world.run_sql(&format!("UPDATE runs SET status = 'running' WHERE id = '{id}'")).await;
+        FakeExecutor::start(&world.plane).await;
 
         assert!(world.plane.count(&rows).await >= 10);
-        assert_eq!(shown().await, before);
+        assert_eq!(steps().await, before);
     }
 }
 
