@@ -15,7 +15,7 @@ use crate::formats::text::{is_line, parse_seconds};
 use crate::formats::yaml::{self, Dialect, Node, YamlError};
 use crate::platform::audit::canonical_json;
 use crate::targets::variables::check_key;
-use crate::targets::workspaces::{InvalidField, LocalRepos, Settings};
+use crate::targets::workspaces::{InvalidField, LocalRepos, NewWorkspace, Settings};
 
 /// The largest file, in bytes.
 const FILE_BYTES_MAX: usize = 512 << 10;
@@ -182,15 +182,17 @@ fn check_module(service: &Service, module: &Module) -> Result<(), Wrong> {
             "must not contain a username or password; remove the part before @",
         ));
     }
-    Settings::validate(module.workspace("instance"), LocalRepos::Refused).map_err(|error| {
-        let field = match error.field {
-            "repo_url" => "repo",
-            "repo_ref" => "version",
-            "tf_working_dir" => "path",
-            same => same,
-        };
-        wrong(format!(".terraform.{field}"), error.reason)
-    })?;
+    Settings::validate(NewWorkspace::of_module(module, "instance"), LocalRepos::Refused).map_err(
+        |error| {
+            let field = match error.field {
+                "repo_url" => "repo",
+                "repo_ref" => "version",
+                "tf_working_dir" => "path",
+                same => same,
+            };
+            wrong(format!(".terraform.{field}"), error.reason)
+        },
+    )?;
     if service.endpoint.is_some() || !service.outputs.is_empty() || service.health.helm_test {
         let why = "uses its own endpoint_output and outputs; service-level endpoint, outputs and health are for Helm";
         return Err(wrong(".terraform", why));

@@ -80,13 +80,16 @@ fn what_makes_a_directory_a_candidate() {
     assert_eq!(only("a/Chart.yaml").kind, WorkspaceKind::Helm);
     assert_eq!(candidates(&["a/Chart.yaml", "a/main.tf"])[0].kind, WorkspaceKind::Terraform);
     let nothing = ["a/main.tfvars", "a/.hidden.tf", "a/values.yaml", "README.md", "a/main.tf/readme", "tf"];
-    assert_eq!(candidates(&nothing), []);
+    assert!(candidates(&nothing).is_empty());
 }
 
 #[test]
 fn directories_that_hold_no_stacks_are_skipped() {
     for part in [".git", ".terraform", "modules", "node_modules", ".github", ".idea", ".vscode"] {
-        assert_eq!(candidates(&[&format!("{part}/x/main.tf"), &format!("a/{part}/main.tf")]), [], "{part}");
+        assert!(
+            candidates(&[&format!("{part}/x/main.tf"), &format!("a/{part}/main.tf")]).is_empty(),
+            "{part}"
+        );
     }
     assert_eq!(only("my-modules/x/main.tf").path, "my-modules/x");
 }

@@ -14,7 +14,7 @@ use crate::platform::page::PageRequest;
 use crate::targets::state_stores::StateBackend;
 
 macro_rules! select {
-    ($rest:literal) => {
+    ($($rest:literal),+) => {
         concat!(
             "SELECT id, business_unit_id, name, kind, environment, aws_account_id, region, repo_url, repo_ref,
                     tf_working_dir, tool, tool_version, tags, state_writes, state_backend, webhook_enabled,
@@ -25,7 +25,7 @@ macro_rules! select {
                     proposed_by IS NOT NULL AS is_proposed, has_named_checkout, unmatched_state, atlantis_project, ",
             option_columns!(),
             " FROM workspaces ",
-            $rest
+            $($rest),+
         )
     };
 }
@@ -184,8 +184,8 @@ macro_rules! list {
         )
     };
     ($scope:literal, $position:literal) => {
-        concat!(
-            select!("WHERE "),
+        select!(
+            "WHERE ",
             $scope,
             "  AND instance_id IS NULL AND proposed_by IS NULL
                AND ($3::text IS NULL OR environment = $3)
