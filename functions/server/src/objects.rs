@@ -16,7 +16,7 @@ use plumbline_api::problem::Problem;
 use plumbline_core::platform::ports::STAGED_BYTES_MAX;
 use plumbline_s3::RelayKey;
 
-use crate::refusals::read_whole_upload;
+use crate::refusals::{malformed, read_whole_upload};
 
 /// The path below which objects are served.
 pub(crate) const PATH: &str = "/objects";
@@ -24,8 +24,6 @@ pub(crate) const PATH: &str = "/objects";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bounds a whole transfer, so that a stalled client does not hold a connection to the store forever.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
-/// How long the store has to repeat a refusal.
-const REFUSAL_TIMEOUT: Duration = Duration::from_secs(3);
 const RETURNED_HEADERS: [HeaderName; 5] = [
     header::CONTENT_TYPE,
     header::CONTENT_DISPOSITION,
@@ -81,7 +79,7 @@ async fn forward(
     let length = length.and_then(|text| text.parse::<u64>().ok());
     if is_staging && length.is_none_or(|length| length > STAGED_BYTES_MAX) {
         let reason = format!("an upload needs a Content-Length of at most {} MiB", STAGED_BYTES_MAX >> 20);
-        return Ok((axum::http::StatusCode::BAD_REQUEST, reason).into_response());
+        return Err(malformed(reason));
     }
     // Not Authorization, which Terraform keeps when it follows a redirect to the same host.
     let is_forwarded = |name: &HeaderName| {
@@ -90,10 +88,11 @@ async fn forward(
             || name != header::HOST && signed.split(';').any(|signed| name == signed)
     };
     let url = format!("{}/{key}?{query}", relay.bucket_url);
-    let request = || relay.http.request(method.clone(), &url).headers(only(&parts.headers, is_forwarded));
-    let sent = if method == Method::PUT { upload(request, body).await } else { request().send().await };
-    let response = sent.map_err(|error| {
-        let cause = plumbline_http::root_cause(&error);
+    let mut request = relay.http.request(method, url).headers(only(&parts.headers, is_forwarded));
+    if parts.method == Method::PUT {
+        request = request.body(reqwest::Body::wrap_stream(body.into_data_stream()));
+    }
+    let response = plumbline_state_proxy::refusals::send(request).await.map_err(|cause| {
         tracing::warn!(cause, "failed to relay a request to the object store");
         Problem::unavailable(format!("The object store cannot be reached: {cause}."))
     })?;
@@ -103,22 +102,6 @@ async fn forward(
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static("sandbox"));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok((response.status(), headers, Body::from_stream(response.bytes_stream())).into_response())
-}
-
-/// A store or proxy that refuses an upload without reading it resets the connection, which can lose its response. It
-/// repeats that response for the headers alone.
-async fn upload(
-    request: impl Fn() -> reqwest::RequestBuilder,
-    body: Body,
-) -> reqwest::Result<reqwest::Response> {
-    match request().body(reqwest::Body::wrap_stream(body.into_data_stream())).send().await {
-        Err(error) if !error.is_connect() && !error.is_timeout() => {
-            let withheld = reqwest::Body::wrap_stream(futures::stream::pending::<std::io::Result<Vec<u8>>>());
-            let repeated = request().body(withheld).timeout(REFUSAL_TIMEOUT).send().await;
-            repeated.ok().filter(|response| !response.status().is_success()).ok_or(error)
-        }
-        sent => sent,
-    }
 }
 
 fn only(headers: &HeaderMap, is_kept: impl Fn(&HeaderName) -> bool) -> HeaderMap {

@@ -6,14 +6,19 @@ use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
-use axum::http::header;
+use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use futures::StreamExt as _;
+use plumbline_api::problem::Problem;
 
 /// How long the rest of an upload is read and discarded.
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(30);
 const RESPONSE_BYTES_MAX: usize = 64 << 10;
+
+pub(crate) fn malformed(detail: String) -> Problem {
+    Problem::new(StatusCode::BAD_REQUEST, "malformed-request", "The upload is invalid", detail)
+}
 
 /// Responds only after the request's body has ended.
 pub(crate) async fn read_whole_upload(request: Request, next: Next) -> Response {
@@ -47,7 +52,6 @@ mod tests {
     use std::sync::Arc;
 
     use axum::Router;
-    use axum::http::StatusCode;
     use plumbline_core::platform::ports::BlobStore as _;
     use plumbline_s3::{Keys, RelayKey, S3Store};
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

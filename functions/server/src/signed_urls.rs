@@ -12,11 +12,12 @@ use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use futures::StreamExt as _;
+use plumbline_api::problem::Problem;
 use plumbline_core::formats::digest::Sha256Hasher;
 use plumbline_core::platform::adapters::{DirectoryStore, Grant, GrantError};
 use plumbline_core::platform::ports::{BlobError, BlobStore};
 
-use crate::refusals::read_whole_upload;
+use crate::refusals::{malformed, read_whole_upload};
 
 /// The path below which objects are served.
 pub(crate) const PATH: &str = "/blobs";
@@ -122,17 +123,22 @@ impl IntoResponse for Rejection {
         let Self::Grant(error) = self else {
             return (StatusCode::REQUEST_TIMEOUT, "the upload was interrupted").into_response();
         };
-        let status = match &error {
-            GrantError::BadSignature | GrantError::Expired => StatusCode::FORBIDDEN,
-            GrantError::OtherBytes => StatusCode::BAD_REQUEST,
-            GrantError::Store(BlobError::NotFound(_)) => StatusCode::NOT_FOUND,
-            GrantError::Store(BlobError::Conflict(_)) => StatusCode::CONFLICT,
+        let detail = error.to_string();
+        let problem = match error {
+            GrantError::BadSignature | GrantError::Expired => {
+                Problem::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail)
+            }
+            GrantError::OtherBytes => malformed(detail),
+            GrantError::Store(BlobError::NotFound(_)) => Problem::not_found("object"),
+            GrantError::Store(BlobError::Conflict(_)) => {
+                Problem::new(StatusCode::CONFLICT, "artifact-refused", "The artifact was rejected", detail)
+            }
             GrantError::Store(_) => {
                 tracing::warn!(%error, "failed to serve a signed URL");
-                return (StatusCode::SERVICE_UNAVAILABLE, "the object store failed").into_response();
+                Problem::unavailable("The object store failed. The server's log has the cause.")
             }
         };
-        (status, error.to_string()).into_response()
+        problem.into_response()
     }
 }
 
