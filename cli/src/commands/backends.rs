@@ -1,7 +1,6 @@
 //! What a terraform that runs without `plumb` needs to use a workspace's state.
 
 use clap::Args;
-use plumbline_state_proxy::has_unlock_route;
 use serde_json::json;
 
 use super::workspaces;
@@ -38,14 +37,7 @@ pub(crate) struct BackendConfigArgs {
 /// Prints it.
 pub(crate) async fn print(app: &App, args: BackendConfigArgs) -> anyhow::Result<Outcome> {
     let id = workspaces::find_id(app, &args.workspace).await?;
-    let upstream = StateUpstream::new(app.client.clone(), &id);
-    let address = upstream.address();
-    let has_route = has_unlock_route(&upstream).await.unwrap_or_else(|error| {
-        app.screen
-            .note(&format!("{error}. These settings unlock with DELETE, which every version supports."));
-        false
-    });
-    let (unlock_path, unlock_method) = if has_route { ("unlock", "POST") } else { ("lock", "DELETE") };
+    let address = StateUpstream::new(app.client.clone(), &id).address();
     let unit = app.client.business_unit().filter(|unit| *unit != "all");
     let username = unit.map_or_else(|| "plumb".to_owned(), |unit| format!("unit/{unit}"));
     let settings = [
@@ -53,8 +45,8 @@ pub(crate) async fn print(app: &App, args: BackendConfigArgs) -> anyhow::Result<
         ("update_method", "PUT".into()),
         ("lock_address", format!("{address}/lock")),
         ("lock_method", "POST".into()),
-        ("unlock_address", format!("{address}/{unlock_path}")),
-        ("unlock_method", unlock_method.into()),
+        ("unlock_address", format!("{address}/unlock")),
+        ("unlock_method", "POST".into()),
         ("username", username),
         ("retry_max", RETRIES.into()),
     ];

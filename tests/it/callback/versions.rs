@@ -81,7 +81,7 @@ async fn an_old_agent_gets_no_task_and_its_runs_say_why() {
 
     let waiting = world.run(&run).await;
     assert_eq!(waiting["waiting_code"], "pool_version");
-    assert_names_both(&waiting["waiting"], 1);
+    assert_names_both(&waiting["waiting"]["reason"], 1);
     let body = json!({ "origin": { "workspace_id": world.workspace, "run_id": run }, "file": described(&external_tfstate(1)) });
     let (status, receipt) = post(&world.plane, secret, "/executor/v1/agents/unsaved-state", body).await;
     assert!(status == StatusCode::OK && receipt["upload"].is_object(), "{receipt}");

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
+use plumbline_test_support::cli::server::ran;
 
 use super::stage::{MODULE, TfCommandFixture};
 
@@ -47,17 +47,4 @@ async fn the_printed_block_and_the_printed_exports_lead_a_stock_terraform_to_the
     let mut keyless = stage.plumb(&["backend-config", &workspace, "--env"]);
     let keyless = ran(keyless.env_remove("PLUMB_API_KEY").output().await.unwrap());
     assert!(keyless.code == 0 && keyless.stderr.contains("plumb api-key create"), "{keyless:?}");
-}
-
-#[tokio::test]
-async fn the_block_for_a_server_without_the_unlock_route_uses_delete() {
-    const ID: &str = "01890000-0000-7000-8000-000000000000";
-    let server = FakeServer::start().await;
-    let probe = format!("/state/{ID}/unlock");
-    server.on("GET", &probe, [Reply::problem(404, "not-found", "workspace not found")]);
-    let json = Plumb::signed_in(&server).await.run(&["--json", "backend-config", ID]).await.json();
-    let block = &json["terraform"]["backend"]["http"];
-    assert_eq!(block["unlock_method"], "DELETE");
-    assert_eq!(block["unlock_address"], block["lock_address"]);
-    assert_eq!(server.asked("GET", &probe).len(), 1);
 }

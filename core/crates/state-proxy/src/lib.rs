@@ -30,7 +30,7 @@ pub use delivery::Delivery;
 pub use digests::{Digests, digests};
 pub use facts::{StateFileFacts, check_file};
 pub use lock_check::check_lock;
-pub use locks::{give_lock_back, has_unlock_route, take_lock};
+pub use locks::{give_lock_back, take_lock};
 pub use memory_file::MemoryFile;
 pub use pauses::Pauses;
 pub use proxy::{Backing, Child, Live, StateProxy};

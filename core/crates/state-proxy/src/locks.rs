@@ -1,7 +1,7 @@
 //! The lock, taken and given back.
 
 use bytes::Bytes;
-use reqwest::{Method, StatusCode};
+use reqwest::Method;
 
 use crate::upstream::{Away, Call, Refusal, Upstream};
 
@@ -15,12 +15,6 @@ pub async fn take_lock(upstream: &dyn Upstream, info: Bytes) -> Result<Result<()
 pub async fn give_lock_back(upstream: &dyn Upstream, info: Bytes) -> Result<Result<(), Refusal>, Away> {
     // POST, because a gateway that drops the body of a DELETE request would turn it into a force-unlock.
     Ok(upstream.send(&Call::new(Method::POST, "/unlock").body(info)).await?.map(drop))
-}
-
-/// Whether the server is known to have `POST /unlock`. The probe is a GET request, so it releases nothing.
-pub async fn has_unlock_route(upstream: &dyn Upstream) -> Result<bool, Away> {
-    let response = upstream.send(&Call::new(Method::GET, "/unlock")).await?;
-    Ok(response.is_err_and(|refusal| refusal.status == StatusCode::METHOD_NOT_ALLOWED))
 }
 
 /// Takes the lock away from whoever holds it: without a body it is terraform's force-unlock.
