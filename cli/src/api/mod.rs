@@ -24,6 +24,6 @@ pub(crate) use call::{Call, given, needs_unit};
 pub(crate) use client::{Client, http_client};
 pub(crate) use document::{Document, Page};
 pub(crate) use download::save;
-pub(crate) use problem::{ApiError, Problem};
+pub(crate) use problem::ApiError;
 pub(crate) use server::Server;
 pub(crate) use state_upstream::StateUpstream;

@@ -19,7 +19,7 @@ use serde_json::Value;
 pub use administration::Invite;
 pub(crate) use administration::{
     ApiKey, AuthConfig, BusinessUnit, CiTrustRule, ConfigChange, GitCredential, GitCredentialTest,
-    GitCredentialUsage, Hold, InstallationStatus, IssuerKey, JwtSecret, Me, MintedApiKey, RestoreProgress,
+    GitCredentialUsage, InstallationStatus, IssuerKey, JwtSecret, Me, MintedApiKey, RestoreProgress,
     RotatedIssuerKey, Session, Tunable, User,
 };
 pub(crate) use git::{
@@ -318,7 +318,6 @@ pub(crate) struct Step {
     #[serde(default)]
     pub attempt: i64,
     pub status: String,
-    pub summary: Option<Value>,
     #[serde(default)]
     pub log_bytes: i64,
     #[serde(default)]
