@@ -33,7 +33,7 @@ pub mod pull_requests;
 #[cfg(feature = "store")]
 pub mod rehearsals;
 #[cfg(feature = "store")]
-mod repository_syncs;
+pub mod repository_syncs;
 #[cfg(feature = "store")]
 pub mod source_uploads;
 #[cfg(feature = "store")]

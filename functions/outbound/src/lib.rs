@@ -18,7 +18,7 @@ mod releases;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::delivery::{changelog, modules, prices, pull_requests, repositories};
+use plumbline_core::delivery::{changelog, modules, prices, pull_requests, repository_syncs};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::identity::ci_logins;
 use plumbline_core::platform::adapters::Git;
@@ -63,7 +63,7 @@ async fn dispatch(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttemp
         TaskKind::Notification => channels::notify(deps, task).await,
         TaskKind::IssuerKeys => ci_logins::tasks::fetch_keys(deps, task).await,
         TaskKind::ReleaseScan => releases::scan(deps, task).await,
-        TaskKind::RepositorySync => repositories::observation::observe(deps, task).await,
+        TaskKind::RepositorySync => repository_syncs::observation::observe(deps, task).await,
         TaskKind::PullRequestSync => pull_requests::observation::observe(deps, task).await,
         TaskKind::ForgeReport => pull_requests::publishing::publish(deps, task).await,
         TaskKind::ChangelogSync => changelog::tasks::sync(deps, task).await,

@@ -9,7 +9,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use plumbline_core::Deps;
 use plumbline_core::delivery::drift::additions;
-use plumbline_core::delivery::{pull_requests, repositories};
+use plumbline_core::delivery::{pull_requests, repositories, repository_syncs};
 use plumbline_core::orchestration::{auto_approvals, dispatch, scan_dispatch};
 use plumbline_core::platform::db::DbError;
 use plumbline_core::platform::tasks::{
@@ -132,7 +132,7 @@ async fn work(
     // These change runs, in the transaction that also finishes the task.
     let settled = match task.kind {
         TaskKind::RepositorySync => {
-            repositories::sync::complete(deps, task, outbound.handle(deps, task).await?).await
+            repository_syncs::sync::complete(deps, task, outbound.handle(deps, task).await?).await
         }
         TaskKind::PullRequestSync => {
             pull_requests::sync::complete(deps, task, outbound.handle(deps, task).await?).await

@@ -18,7 +18,7 @@ fn verify(forge: ForgeKind, headers: &[(&str, &str)], secret: &str, now_seconds:
 
 fn read_bytes(forge: ForgeKind, event: &str, body: &[u8]) -> Result<Payload, MalformedPayload> {
     let headers = ["x-github-event", "x-gitea-event", "x-gitlab-event"].map(|name| (name, event.as_bytes()));
-    payloads::read(&RawDelivery { forge, headers: &headers, body })
+    payloads::read(&RawDelivery { forge, headers: &headers, body }).map(|(payload, _)| payload)
 }
 
 fn hint(forge: ForgeKind, event: &str, mut body: Value) -> Result<Hint, MalformedPayload> {
