@@ -160,7 +160,7 @@ impl Baseline {
             _ => BTreeSet::new(),
         };
         if let Some(own) = own.filter(|own| self.records_drift() && !own.is_empty()) {
-            let after = Some((self.run, self.read.snapshot.clone()));
+            let after = Some((self.run, self.left.snapshot.clone()));
             let recorded = OutsideChange::new(self.left.snapshot.clone(), after);
             change = Some(OutsideChange { is_recorded: true, ..recorded }.on_top_of(change, own));
         }
