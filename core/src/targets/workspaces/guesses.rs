@@ -10,12 +10,7 @@ use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
 use crate::formats::text::shell_word;
 use crate::platform::db::{DbError, Query};
 
-/// The notice for approvers, if the environment is a guess.
-pub(crate) async fn notice(query: &impl Query, id: WorkspaceId) -> Result<Option<Notice>, DbError> {
-    Ok(notices(query, &[id]).await?.remove(&id))
-}
-
-/// [`notice`] for each of the workspaces that has one.
+/// The notice for approvers, for each of the workspaces whose environment is a guess.
 pub(crate) async fn notices(
     query: &impl Query,
     ids: &[WorkspaceId],
