@@ -237,7 +237,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         profile: None,
         stop: None,
     };
-    let all: [(&str, Box<dyn Debug>); 32] = [
+    let all: [(&str, Box<dyn Debug>); 33] = [
         ("Assigned", Box::new(assigned)),
         (
             "Registered",
