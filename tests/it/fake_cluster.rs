@@ -37,7 +37,10 @@ impl FakeCluster {
         certificate(at, "client", None);
         let mut roots = rustls::RootCertStore::empty();
         roots.add(certificates::read(&at.join("ca.pem")).remove(0)).unwrap();
-        let clients = rustls::server::WebPkiClientVerifier::builder(roots.into());
+        let clients = rustls::server::WebPkiClientVerifier::builder_with_provider(
+            roots.into(),
+            rustls::crypto::aws_lc_rs::default_provider().into(),
+        );
         let config =
             rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
                 .with_safe_default_protocol_versions()

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plumbline_core::platform::access::Scope;
-use plumbline_core::platform::audit::service::verify;
+use plumbline_core::platform::audit::service;
 use plumbline_core::platform::audit::{AuditError, Verification};
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
@@ -52,7 +52,7 @@ async fn in_pages(plane: &TestPlane, scope: Scope, limit: Option<i64>) -> Verifi
     let (mut broken, mut faults, mut entries) = (Vec::new(), Vec::new(), 0);
     let mut cursor: Option<String> = None;
     loop {
-        let page = verify(&api, &ctx, cursor.as_deref(), limit).await.unwrap();
+        let page = service::verify(&api, &ctx, cursor.as_deref(), limit).await.unwrap();
         let mut found = page.found;
         assert!(limit.is_none_or(|limit| found.entries - entries <= limit));
         entries = found.entries;
@@ -106,9 +106,9 @@ async fn a_cursor_that_is_modified_expired_or_of_another_scope_is_refused() {
     let plane = TestPlane::start().await;
     let unit = fill(&plane).await;
     let api = plane.as_function(Function::Api);
-    let cursor = verify(&api, &auditor(unit), None, Some(2)).await.unwrap().next_cursor.unwrap();
+    let cursor = service::verify(&api, &auditor(unit), None, Some(2)).await.unwrap().next_cursor.unwrap();
     let is_refused = async |scope: Scope, cursor: &str| {
-        let page = verify(&api, &auditor(scope), Some(cursor), None).await;
+        let page = service::verify(&api, &auditor(scope), Some(cursor), None).await;
         matches!(page, Err(AuditError::Invalid { field: "cursor", .. }))
     };
     assert!(!is_refused(unit, &cursor).await);
