@@ -40,6 +40,8 @@ pub struct Inputs {
     pub is_tracked_branch: bool,
     /// Orders the commits of the tracked branch. A pull request comes directly after its base. `None` for other code.
     pub position: Option<(usize, bool)>,
+    /// For a pull request, the values of the commit that it is merged into.
+    pub base: Option<Values>,
     /// The digest of the uploaded code.
     pub upload: Option<String>,
     pub is_destroy: bool,
@@ -115,9 +117,10 @@ impl Cloud {
             || self.values.iter().all(|(item, value)| item.resource_type().and(value.content).is_none())
     }
 
-    /// Returns false if there is no service, or if it has drifted already.
+    /// Returns false if the state has no service that could drift, or if it has drifted already.
     pub fn tamper(&mut self, content: u32) -> bool {
-        let is_intact = self.value(Item::Service).content.is_some() && self.tampered.is_none();
+        let has_service = self.serial > 0 && self.value(Item::Service).content.is_some();
+        let is_intact = has_service && self.tampered.is_none();
         self.tampered = self.tampered.or(is_intact.then_some(content));
         is_intact
     }
@@ -249,6 +252,14 @@ impl Plan {
     /// The values that its changes write.
     pub fn writes(&self) -> impl Iterator<Item = (Item, Value)> {
         self.changes.iter().map(|change| (change.item, self.inputs.values[&change.item]))
+    }
+
+    /// The writes that a rejection is about. A pull request's plan also shows the unapplied changes of its base.
+    pub fn own_writes(&self) -> impl Iterator<Item = (Item, Value)> {
+        self.writes().filter(|(item, value)| {
+            let base = self.inputs.base.as_ref();
+            base.is_none_or(|base| base.get(item).is_some_and(|old| old.edit != value.edit))
+        })
     }
 
     /// The command that the apply runs.

@@ -141,6 +141,9 @@ impl<'p> World<'p> {
             is_tracked_branch: bundle.source.branch == MAIN && bundle.merge.is_none(),
             position: base.map(|id| (self.repository.commits[id].number, bundle.merge.is_some())),
             upload,
+            base: bundle.merge.as_ref().map(|merge| {
+                self.repository.commits[&merge.base_commit].tree[workspace.stack].values.clone()
+            }),
             is_destroy: bundle.command == RunCommand::Destroy,
             part: part(&bundle.options.targets, &json!(bundle.selection)),
         });

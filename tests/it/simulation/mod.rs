@@ -81,6 +81,7 @@ mod repository;
 mod rounds;
 mod run_records;
 mod runs;
+mod sequences;
 mod settings;
 mod setup;
 mod shrinking;

@@ -166,7 +166,7 @@ impl Model {
         let run = self.runs.get_mut(&id).expect("the run has been seen");
         run.votes.clear();
         self.events.extend(run.approver.map(|_| Event::Withdrawn));
-        let changes = run.plan.iter().flat_map(Plan::writes).map(|(item, value)| (item, value.edit));
+        let changes = run.plan.iter().flat_map(Plan::own_writes).map(|(item, value)| (item, value.edit));
         self.histories.entry(run.workspace).or_default().rejected.extend(changes);
     }
 
@@ -206,6 +206,10 @@ impl Model {
         }
         if plan.changes.is_empty() || run.approver.is_some_and(Approver::is_reviewed) {
             history.rejected.clear();
+        }
+        // An admin has scheduled the end of whatever was deployed, so the rebuild undoes nothing.
+        if plan.inputs.is_destroy && run.progress.source == "schedule" {
+            history.replaced.clear();
         }
         if !plan.inputs.is_destroy {
             history.revision = history.revision.max(plan.inputs.revisions[run.workspace.stack]);

@@ -110,7 +110,7 @@ impl Episode<'_> {
         self.take(&Switch::ALL.map(|switch| Step::Do(Action::Set(switch, false)))).await
     }
 
-    async fn take(&mut self, steps: &[Step]) -> Result<(), Violation> {
+    pub async fn take(&mut self, steps: &[Step]) -> Result<(), Violation> {
         for step in steps {
             match *step {
                 Step::Do(action) => _ = self.perform(Operation::by_admin(APP, action)).await?,
