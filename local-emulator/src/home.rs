@@ -140,7 +140,7 @@ impl Home {
 }
 
 /// The facts of the emulator that runs on the directory; `None` if none does.
-pub fn find_running(directory: &Path) -> anyhow::Result<Option<Facts>> {
+pub(crate) fn find_running(directory: &Path) -> anyhow::Result<Option<Facts>> {
     if !directory.join("lock").exists() {
         return Ok(None);
     }

@@ -90,7 +90,7 @@ pub async fn stop(child: &mut Child, signals: &[(Signal, Duration)]) -> io::Resu
 }
 
 /// Sends a signal to the child alone. A child that has ended is success.
-pub fn signal_child(child: &Child, signal: Signal) {
+pub(crate) fn signal_child(child: &Child, signal: Signal) {
     if let Some(pid) = pid_of(child) {
         let _ = kill(pid, signal);
     }
@@ -109,7 +109,7 @@ fn pid_of(child: &Child) -> Option<Pid> {
 }
 
 /// Whether a process exists whose command line contains the text.
-pub fn is_alive(pid: i32, command_line_part: &str) -> bool {
+pub(crate) fn is_alive(pid: i32, command_line_part: &str) -> bool {
     std::fs::read(Path::new("/proc").join(pid.to_string()).join("cmdline"))
         .is_ok_and(|line| String::from_utf8_lossy(&line).contains(command_line_part))
 }

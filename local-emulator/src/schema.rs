@@ -24,7 +24,7 @@ pub async fn describe(db: &Db) -> Result<String, DbError> {
 }
 
 /// Migrates a fresh database of the cluster and describes it.
-pub async fn describe_fresh(cluster_url: &str) -> anyhow::Result<String> {
+pub(crate) async fn describe_fresh(cluster_url: &str) -> anyhow::Result<String> {
     let connect = |url: String| Db::new(&Connect { url, pool_size: 1, mode: PgMode::Pooled });
     let cluster = connect(cluster_url.to_owned())?;
     let conn = cluster.conn().await?;

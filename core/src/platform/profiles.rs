@@ -94,7 +94,7 @@ impl std::fmt::Debug for Profiles {
 }
 
 /// The error of a run whose profile was removed from the deployment, or withdrawn from its business unit.
-pub fn withdrawn(profile: &str, slug: &str, workspace_name: &str) -> String {
+pub(crate) fn withdrawn(profile: &str, slug: &str, workspace_name: &str) -> String {
     format!(
         "the executor profile `{profile}` is no longer available to the business unit `{slug}`; restore it in the \
          deployment, or select another from `plumb workspace profiles` with `plumb workspace update {} --profile NAME`, \

@@ -77,7 +77,7 @@ impl<T: Serialize> Created<T> {
 
     /// Keeps another body for repetitions: answers are kept in clear, and what is sealed elsewhere does not belong there.
     #[must_use]
-    pub fn remembered_as(mut self, body: T) -> Self {
+    pub(crate) fn remembered_as(mut self, body: T) -> Self {
         self.remembered = Some(body);
         self
     }
@@ -167,7 +167,12 @@ impl<T> Once<T> {
     }
 
     /// Like [`Self::answer`], for work that enqueues a task: wakes the worker after the commit.
-    pub async fn answer_and_wake<U, F>(self, deps: &Deps, ctx: &Ctx, work: F) -> Result<Response, Problem>
+    pub(crate) async fn answer_and_wake<U, F>(
+        self,
+        deps: &Deps,
+        ctx: &Ctx,
+        work: F,
+    ) -> Result<Response, Problem>
     where
         U: Serialize,
         F: AsyncFnOnce(&Tx<'_>, T) -> Result<Created<U>, Problem>,

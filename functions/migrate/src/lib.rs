@@ -70,7 +70,7 @@ async fn migrate_and_grant(db: &Db, prefix: RolePrefix<'_>) -> Result<Report, Db
 }
 
 /// The names of the root keys that the functions of this deploy are given, and of those that are lost for good.
-pub const ROOT_KEY_IDS: &str = "PLUMBLINE_ROOT_KEY_IDS";
+pub(crate) const ROOT_KEY_IDS: &str = "PLUMBLINE_ROOT_KEY_IDS";
 
 /// Refuses to go on where a value is sealed under none of these root keys, separated by blanks. It is names that are asked
 /// for: no key is needed here.

@@ -26,5 +26,6 @@ mod table;
 mod target;
 mod tls;
 
-pub use requests::{REQUESTS_MAX, RequestRecord};
+pub(crate) use requests::REQUESTS_MAX;
+pub use requests::RequestRecord;
 pub use server::{Options, READY_AFTER, Server};

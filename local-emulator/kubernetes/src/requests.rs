@@ -7,7 +7,7 @@ use chrono::{DateTime, Utc};
 use serde::Serialize;
 
 /// Requests that are kept; the oldest go first.
-pub const REQUESTS_MAX: usize = 10_000;
+pub(crate) const REQUESTS_MAX: usize = 10_000;
 /// Of a path with its query, and of a user agent: longer ones are cut.
 const TEXT_CHARS_MAX: usize = 1000;
 

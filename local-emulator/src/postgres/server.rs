@@ -84,7 +84,7 @@ impl Cluster {
     }
 
     /// Stops the server that an earlier process left on the cluster of this directory, if there is one.
-    pub async fn end_stale(directory: &Path) -> anyhow::Result<()> {
+    pub(crate) async fn end_stale(directory: &Path) -> anyhow::Result<()> {
         stop_stale(&Place::prepare(directory).await?.directory.join("data")).await
     }
 

@@ -40,7 +40,7 @@ impl Weekday {
     }
 
     /// `None` for what is no day.
-    pub fn from_number(number: i16) -> Option<Self> {
+    pub(crate) fn from_number(number: i16) -> Option<Self> {
         Self::ALL.into_iter().find(|day| day.number() == number)
     }
 }

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::approvers::Approvers;
 pub(crate) use super::store::copy_votes;
-pub use super::votes::{Approved, standing, vote};
+pub(crate) use super::votes::standing;
+pub use super::votes::{Approved, vote};
 pub(crate) use super::votes::{
     Tally, find_objection, past_tally, start_if_still_met, tally, valid_votes, vote_in_advance,
 };

@@ -102,7 +102,7 @@ pub(crate) async fn find_objection(
 }
 
 /// The approvals that count now, and the run's progress with each matching rule.
-pub async fn standing(
+pub(crate) async fn standing(
     query: &impl Query,
     approved: &Approved<'_>,
 ) -> Result<(Vec<Vote>, Vec<RuleState>), DbError> {

@@ -78,6 +78,6 @@ pub(crate) fn command_warning(rule: &NewAutoApplyRule) -> Option<Notice> {
 
 /// Whether a selector is meant for a workspace. A guessed environment counts here, so that the run can say that the
 /// guess needs a user.
-pub fn concerns(selector: &Selector, subject: &Subject) -> bool {
+pub(crate) fn concerns(selector: &Selector, subject: &Subject) -> bool {
     selector.matches(&Subject { is_environment_guessed: false, ..subject.clone() })
 }

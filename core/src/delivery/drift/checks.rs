@@ -14,7 +14,7 @@ use crate::targets::workspaces;
 const ROUNDS_MAX: usize = 10;
 
 /// Whether a check of the unit is due or requested, and could start.
-pub async fn has_due(query: &impl Query, _deps: &Deps, unit: BusinessUnitId) -> Result<bool, DbError> {
+pub(crate) async fn has_due(query: &impl Query, _deps: &Deps, unit: BusinessUnitId) -> Result<bool, DbError> {
     store::fleet::has_due(query, unit).await
 }
 

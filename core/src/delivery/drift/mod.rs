@@ -25,9 +25,10 @@ pub mod service;
 #[cfg(feature = "store")]
 mod store;
 
+pub(crate) use model::DriftSummary;
 pub use model::{
-    CountedDrift, DriftCounts, DriftFilter, DriftFinding, DriftFleetCounts, DriftReport, DriftSummary,
-    FleetDriftScan, WorkspaceDrift,
+    CountedDrift, DriftCounts, DriftFilter, DriftFinding, DriftFleetCounts, DriftReport, FleetDriftScan,
+    WorkspaceDrift,
 };
 #[cfg(feature = "store")]
 pub(crate) use verdicts::{ChangedInput, MATCHED_AT_LAST_APPLY, age};

@@ -107,7 +107,7 @@ pub struct DriftFinding {
 /// Drift across workspaces.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = DriftSummaryRecord)]
-pub struct DriftSummary {
+pub(crate) struct DriftSummary {
     /// Sums over all workspaces. Each untracked asset is counted once.
     pub totals: DriftCounts,
     /// Number of workspaces.

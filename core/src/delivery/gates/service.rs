@@ -77,7 +77,7 @@ pub(crate) async fn scan_options(query: &impl Query, unit: BusinessUnitId) -> Re
 }
 
 /// Everything that an executor needs to ask them, and what was opened for it.
-pub async fn for_attempt(
+pub(crate) async fn for_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
     workspace: &Workspace,

@@ -19,10 +19,9 @@ pub mod tasks;
 mod tests;
 
 pub use crate::formats::notifications::{Channel, Event};
-pub use model::{
-    DriftFacts, DriftedResource, Encryption, Errand, InstanceFacts, InstanceFailure, News, Notice,
-    PlannedCounts, RunFacts, ServiceNotice, WorkspaceFacts,
-};
-pub use rules::{encryption_at, wait_after};
+pub use model::{DriftFacts, DriftedResource, Encryption, Notice, PlannedCounts, RunFacts, WorkspaceFacts};
+pub(crate) use model::{Errand, InstanceFacts, InstanceFailure, News, ServiceNotice};
+pub(crate) use rules::encryption_at;
+pub use rules::wait_after;
 #[cfg(feature = "store")]
 pub(crate) use store::failing_channels;

@@ -16,7 +16,7 @@ const DRIFTED_RESOURCES_MAX: usize = 10;
 
 /// What a run's feature says when it moves a run.
 #[derive(Clone, Copy, Debug)]
-pub enum News<'a> {
+pub(crate) enum News<'a> {
     /// A person must decide on its plan.
     AwaitingApproval,
     /// Its plan was approved by nobody.
@@ -155,7 +155,7 @@ impl std::fmt::Display for PlannedCounts {
 
 /// What happened to a service instance or to a service's rollout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ServiceNotice {
+pub(crate) struct ServiceNotice {
     /// The same on every channel and at every attempt, so that receivers can deduplicate.
     pub id: Uuid,
     /// The event.
@@ -172,7 +172,7 @@ pub struct ServiceNotice {
 
 /// What a notification reports about an instance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InstanceFacts {
+pub(crate) struct InstanceFacts {
     /// Instance ID.
     pub id: InstanceId,
     /// Instance name, which defaults to the release name. For a halted rollout, `business unit/name`.
@@ -192,7 +192,7 @@ pub struct InstanceFacts {
 /// The kind of an `instance_failed` event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum InstanceFailure {
+pub(crate) enum InstanceFailure {
     /// The installation failed permanently.
     Provision,
     /// An upgrade or its health check failed permanently.
@@ -220,7 +220,7 @@ pub(crate) struct UploadFacts {
 
 /// The payload of a task: one message on one channel.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Errand {
+pub(crate) struct Errand {
     /// Where it goes.
     pub integration: Channel,
     /// The event of a run. A task without either notice tests the channel.

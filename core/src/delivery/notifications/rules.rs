@@ -119,7 +119,7 @@ pub fn wait_after(attempts: i32, asked: Option<Duration>) -> Duration {
 }
 
 /// How a host that takes mail is spoken to at a port.
-pub fn encryption_at(port: u16) -> Encryption {
+pub(crate) fn encryption_at(port: u16) -> Encryption {
     match port {
         25 => Encryption::IfOffered,
         465 => Encryption::Tls,

@@ -19,7 +19,7 @@ const PRIORITY: i32 = 200;
 
 /// Queues a message for each channel of the run's unit that wants to know, in the transaction that made it true. `run` is
 /// what the caller read before it ended it.
-pub async fn announce(tx: &Tx<'_>, ids: IdSource, run: &Run, news: News<'_>) -> Result<(), DbError> {
+pub(crate) async fn announce(tx: &Tx<'_>, ids: IdSource, run: &Run, news: News<'_>) -> Result<(), DbError> {
     enqueue(tx, ids, run, news, None).await
 }
 

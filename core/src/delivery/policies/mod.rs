@@ -35,4 +35,4 @@ pub use model::{
     Candidate, CheckStatus, NewPolicy, Policy, PolicyChange, PolicyCheck, PolicySource, PolicyVersion,
     PolicyVersionSource, PolicyWithSource, TestPolicies, VerifyPolicy,
 };
-pub use rules::required_tags;
+pub(crate) use rules::required_tags;

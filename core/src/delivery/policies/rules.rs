@@ -60,6 +60,6 @@ pub(super) fn changed(before: NewPolicy, change: PolicyChange) -> NewPolicy {
 }
 
 /// The tags that a unit requires, as its setting lists them: separated by commas.
-pub fn required_tags(setting: &str) -> Vec<String> {
+pub(crate) fn required_tags(setting: &str) -> Vec<String> {
     setting.split(',').map(str::trim).filter(|tag| !tag.is_empty()).map(str::to_owned).collect()
 }

@@ -35,6 +35,6 @@ pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
 }
 
 /// Deletes deliveries after 30 days.
-pub async fn purge_deliveries(deps: &Deps) -> Result<u64, DbError> {
+pub(crate) async fn purge_deliveries(deps: &Deps) -> Result<u64, DbError> {
     deliveries::purge(&deps.db.conn().await?).await
 }

@@ -9,7 +9,7 @@ use super::service::decision::windows;
 pub(crate) use super::service::ending::failures::block_unless_begun;
 pub use super::service::ending::failures::dead_lettered;
 use super::service::planning::{comparisons, gates};
-pub use super::service::records::leases::lock_subject;
+pub(crate) use super::service::records::leases::lock_subject;
 use super::service::records::leases::step_phase;
 use super::service::records::uploads;
 use super::store::{self, StoredRun};
@@ -87,7 +87,7 @@ pub fn run_of(kind: TaskKind, subject: uuid::Uuid) -> Option<RunId> {
 /// Begins an attempt: adds or resets the phase's steps, moves a pending run to running, pins the state of a plan. Refuses a
 /// run that has ended or was cancelled. [`RunError::PlanExpired`] also stands for an apply that has missed its time window,
 /// or whose approval no longer holds.
-pub async fn begin_attempt(
+pub(crate) async fn begin_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
     id: RunId,
@@ -173,7 +173,7 @@ pub async fn begin_attempt(
 }
 
 /// Records which secrets an attempt was handed, if any: last in its transaction, for it locks the audit chain.
-pub async fn record_secrets(
+pub(crate) async fn record_secrets(
     tx: &Tx<'_>,
     id: RunId,
     phase: RunPhase,

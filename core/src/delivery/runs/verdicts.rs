@@ -11,7 +11,7 @@ use crate::formats::notices::{CHECKOUT_CHANGED, Notice, UNACCEPTED_BACKEND, UNAD
 /// How a workspace's code relates to its state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum VerdictStatus {
+pub(crate) enum VerdictStatus {
     /// The plan has no changes.
     Matches,
     /// The plan would change what is deployed, or did not find the workspace's state.
@@ -24,7 +24,7 @@ pub enum VerdictStatus {
 
 /// A verdict and its reason.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct StateVerdict {
+pub(crate) struct StateVerdict {
     /// The verdict.
     pub status: VerdictStatus,
     /// For `differs`, the likely cause: `drift`, `inputs`, `unapplied_code` or the code of a notice. For `unknown`:
@@ -50,11 +50,13 @@ pub struct Facts<'a> {
 }
 
 impl StateVerdict {
-    pub fn unknown(cause: &str, summary: &str) -> Self {
+    pub(crate) fn unknown(cause: &str, summary: &str) -> Self {
         Self { status: VerdictStatus::Unknown, cause: Some(cause.into()), summary: summary.into() }
     }
 
-    pub fn of(Facts { plan, notices, outdated, is_empty, is_pinned, unmatched_state }: Facts<'_>) -> Self {
+    pub(crate) fn of(
+        Facts { plan, notices, outdated, is_empty, is_pinned, unmatched_state }: Facts<'_>,
+    ) -> Self {
         let differs = |cause: &str, summary| Self {
             status: VerdictStatus::Differs,
             cause: Some(cause.into()),

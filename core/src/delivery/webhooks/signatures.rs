@@ -15,7 +15,7 @@ use crate::formats::forges::ForgeKind;
 const TIMESTAMP_SKEW_SECONDS_MAX: u64 = 300;
 
 /// Whether the delivery is authentic. `now_seconds` is the Unix time. Comparisons take constant time.
-pub fn verify(delivery: &RawDelivery<'_>, secret: &str, now_seconds: i64) -> bool {
+pub(crate) fn verify(delivery: &RawDelivery<'_>, secret: &str, now_seconds: i64) -> bool {
     let is_valid_hex = |signature: &[u8]| {
         let mac = mac(secret.as_bytes(), &[delivery.body]);
         hex::decode(signature).is_ok_and(|signature| mac.verify_slice(&signature).is_ok())

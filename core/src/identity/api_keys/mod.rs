@@ -23,5 +23,6 @@ mod tests;
 
 pub use error::ApiKeyError;
 pub use model::CurrentApiKey;
-pub use model::{ApiKeyView, KeyOfRule, MintedKey, NewApiKey, Rotation, RuleKey};
-pub use rules::{TOKEN_PREFIX, distinct};
+pub(crate) use model::KeyOfRule;
+pub use model::{ApiKeyView, MintedKey, NewApiKey, Rotation, RuleKey};
+pub(crate) use rules::{TOKEN_PREFIX, distinct};

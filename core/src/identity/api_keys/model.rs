@@ -125,7 +125,7 @@ impl std::fmt::Debug for MintedKey {
 
 /// A key to make for a CI system.
 #[derive(Clone, Debug)]
-pub struct KeyOfRule<'a> {
+pub(crate) struct KeyOfRule<'a> {
     /// The rule's unit.
     pub unit: BusinessUnitId,
     /// The rule.

@@ -12,7 +12,7 @@ use crate::identity::sessions::SessionError;
 use crate::platform::access::Role;
 
 /// What every token begins with, so that scanners for leaked secrets know one.
-pub const TOKEN_PREFIX: &str = "plb_";
+pub(crate) const TOKEN_PREFIX: &str = "plb_";
 
 /// How much of a token is shown afterwards: the prefix and eight of its 43 characters.
 pub(super) const SHOWN_CHARS: usize = 12;
@@ -76,7 +76,7 @@ pub(super) fn login_key_name(email: &str) -> String {
 }
 
 /// The listed workspaces, each once.
-pub fn distinct(ids: &[WorkspaceId]) -> Vec<uuid::Uuid> {
+pub(crate) fn distinct(ids: &[WorkspaceId]) -> Vec<uuid::Uuid> {
     ids.iter().map(|id| id.0).collect::<BTreeSet<_>>().into_iter().collect()
 }
 

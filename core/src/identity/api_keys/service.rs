@@ -20,7 +20,7 @@ use crate::platform::teams::managers::{self, KeyRights};
 
 /// The caller behind a key's token, in one round trip to the database. A key acts in its own unit, whatever a request's
 /// header names.
-pub async fn authenticate(deps: &Deps, token: &str) -> Result<Ctx, SessionError> {
+pub(crate) async fn authenticate(deps: &Deps, token: &str) -> Result<Ctx, SessionError> {
     let conn = deps.db.conn().await?;
     let standing = store::standing(&conn, Sha256Digest::of(token.as_bytes())).await?.ok_or(
         SessionError::Unauthenticated("the API key is not recognized; it may have been regenerated"),
@@ -202,7 +202,7 @@ pub async fn revoke(deps: &Deps, ctx: &Ctx, id: ApiKeyId) -> Result<ApiKeyView, 
 
 /// Ends the keys of somebody who may act in these units only, wherever else they have some: for good, so that none comes
 /// back with its owner. Call it in the transaction that takes their place away, which records what is given back.
-pub async fn end_elsewhere(
+pub(crate) async fn end_elsewhere(
     tx: &Tx<'_>,
     actor: &Actor,
     owner: UserId,
@@ -217,7 +217,11 @@ pub async fn end_elsewhere(
 }
 
 /// Makes a key of a trust rule. The caller's transaction records why.
-pub async fn create_for_rule(tx: &Tx<'_>, deps: &Deps, new: &KeyOfRule<'_>) -> Result<RuleKey, DbError> {
+pub(crate) async fn create_for_rule(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    new: &KeyOfRule<'_>,
+) -> Result<RuleKey, DbError> {
     let id: ApiKeyId = deps.ids.mint();
     let (secret, token) = mint();
     let expires_at = store::insert_of_rule(tx, id, new, &secret).await?;

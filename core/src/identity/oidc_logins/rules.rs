@@ -14,7 +14,7 @@ pub const COOKIE_AGE: Duration = Duration::from_secs(10 * 60);
 /// How long a one-time code is good.
 pub(super) const CODE_AGE: Duration = Duration::from_secs(60);
 /// Ports below belong to the system's own services; no program of a person listens there.
-pub const CLI_PORT_MIN: u16 = 1024;
+pub(crate) const CLI_PORT_MIN: u16 = 1024;
 /// Digits of the highest port.
 const PORT_DIGITS_MAX: usize = 5;
 

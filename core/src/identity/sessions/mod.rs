@@ -29,5 +29,7 @@ mod tokens;
 mod tunables;
 
 pub use error::SessionError;
-pub use model::{Bearer, Claims, NamedUnit, Origin, Place, SessionView, Standing, TokenPair};
-pub use rules::{Requested, resolve_scope};
+pub(crate) use model::Claims;
+pub use model::{Bearer, NamedUnit, Origin, Place, SessionView, Standing, TokenPair};
+pub use rules::Requested;
+pub(crate) use rules::resolve_scope;

@@ -10,7 +10,7 @@ use crate::platform::access::{Role, Scope};
 
 /// What an access token says. Only `sub`, `jti`, `gen`, `epoch` and the times are believed; the rest is for display.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Claims {
+pub(crate) struct Claims {
     /// Who made it.
     pub iss: String,
     /// Whom it is for.

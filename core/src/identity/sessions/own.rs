@@ -52,13 +52,18 @@ pub async fn end_everywhere(deps: &Deps, bearer: &Bearer) -> Result<(), SessionE
 
 /// Ends every session of a person, with all tokens that were ever made for them, in the caller's transaction. The caller
 /// records it. How many sessions there were.
-pub async fn end_all_of(tx: &Tx<'_>, user: UserId, reason: &str) -> Result<u64, DbError> {
+pub(crate) async fn end_all_of(tx: &Tx<'_>, user: UserId, reason: &str) -> Result<u64, DbError> {
     store::raise_generation(tx, user).await?;
     store::end_all(tx, user, reason, None).await
 }
 
 /// Ends every session of a person but the one that asks.
-pub async fn end_others_of(tx: &Tx<'_>, user: UserId, kept: SessionId, reason: &str) -> Result<u64, DbError> {
+pub(crate) async fn end_others_of(
+    tx: &Tx<'_>,
+    user: UserId,
+    kept: SessionId,
+    reason: &str,
+) -> Result<u64, DbError> {
     store::end_all(tx, user, reason, Some(kept)).await
 }
 

@@ -61,7 +61,7 @@ pub(super) fn check_standing(claims: &Claims, standing: &Standing) -> Result<(),
 }
 
 /// Where the bearer acts, and as what.
-pub fn resolve_scope(standing: &Standing, requested: Requested<'_>) -> Result<Place, SessionError> {
+pub(crate) fn resolve_scope(standing: &Standing, requested: Requested<'_>) -> Result<Place, SessionError> {
     let everywhere = Place { scope: Scope::All, role: Role::Admin, archived: false };
     let within = |unit: NamedUnit, role| Place { scope: Scope::One(unit.id), role, archived: unit.archived };
     if standing.is_superadmin {

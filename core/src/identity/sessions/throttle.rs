@@ -46,7 +46,7 @@ pub struct Attempt(Vec<String>);
 
 impl Attempt {
     /// Takes the attempt back: it was right, or no guess.
-    pub async fn forgive(&self, query: &impl Query) -> Result<(), DbError> {
+    pub(crate) async fn forgive(&self, query: &impl Query) -> Result<(), DbError> {
         store::forgive(query, &self.0).await
     }
 }
@@ -84,13 +84,13 @@ pub(super) async fn admit_login(
 }
 
 /// Counts an attempt to use an invitation.
-pub async fn admit_invite(deps: &Deps, origin: &Origin) -> Result<Attempt, SessionError> {
+pub(crate) async fn admit_invite(deps: &Deps, origin: &Origin) -> Result<Attempt, SessionError> {
     // Nobody guesses 32 random bytes; this keeps somebody from making us look for ever.
     admit_from(deps, "invite", origin).await
 }
 
 /// Counts an attempt to sign in as a job of a CI system.
-pub async fn admit_ci(deps: &Deps, origin: &Origin) -> Result<Attempt, SessionError> {
+pub(crate) async fn admit_ci(deps: &Deps, origin: &Origin) -> Result<Attempt, SessionError> {
     // Nobody guesses a signature; this keeps somebody from making us check for ever.
     admit_from(deps, "ci", origin).await
 }
@@ -108,14 +108,14 @@ pub async fn admit_return(deps: &Deps, origin: &Origin) -> Result<Attempt, Sessi
 }
 
 /// Counts an attempt to trade a one-time code.
-pub async fn admit_code(deps: &Deps, origin: &Origin) -> Result<Attempt, SessionError> {
+pub(crate) async fn admit_code(deps: &Deps, origin: &Origin) -> Result<Attempt, SessionError> {
     // Nobody guesses 32 random bytes; this keeps somebody from making us look for ever.
     let network = origin.address.map_or_else(|| "nowhere".to_owned(), rules::network);
     count(&deps.db.conn().await?, [format!("code:{network}")], deps.limits.logins_per_minute).await
 }
 
 /// Counts an attempt to name the password of the account that one is signed in to.
-pub async fn admit_own_password(deps: &Deps, user: UserId) -> Result<Attempt, SessionError> {
+pub(crate) async fn admit_own_password(deps: &Deps, user: UserId) -> Result<Attempt, SessionError> {
     count(&deps.db.conn().await?, [format!("password:{user}")], deps.limits.logins_per_minute).await
 }
 

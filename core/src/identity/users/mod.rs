@@ -34,4 +34,5 @@ pub use error::UserError;
 pub use model::{
     Invite, Me, MembershipView, NewMembership, NewUser, Password, UserChange, UserFilter, UserView,
 };
-pub use rules::{PasswordFault, check_password, normal_email};
+pub use rules::PasswordFault;
+pub(crate) use rules::{check_password, normal_email};

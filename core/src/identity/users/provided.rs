@@ -26,7 +26,7 @@ const IDENTITY_CONSTRAINT: &str = "users_oidc";
 
 /// Why somebody is not let in.
 #[derive(Debug, thiserror::Error)]
-pub enum ProvidedError {
+pub(crate) enum ProvidedError {
     /// They are not to be.
     #[error(transparent)]
     Refused(#[from] Refusal),
@@ -50,7 +50,7 @@ impl From<DbError> for ProvidedError {
 
 /// Who came in, and what is to be recorded about it: last, in this order.
 #[derive(Debug)]
-pub struct Admitted {
+pub(crate) struct Admitted {
     /// Who.
     pub id: UserId,
     /// The generation that their tokens carry.

@@ -4,7 +4,7 @@ use crate::formats::ids::{BusinessUnitId, UserId};
 use crate::formats::text::{bare_email, is_displayable, is_line};
 
 /// The e-mail as it is stored and looked up; `None` if it cannot be one.
-pub fn normal_email(text: &str) -> Option<String> {
+pub(crate) fn normal_email(text: &str) -> Option<String> {
     let email = text.trim().to_lowercase();
     let shaped = (3..=255).contains(&email.chars().count()) && email.contains('@');
     (shaped && !email.chars().any(char::is_control)).then_some(email)
@@ -82,7 +82,7 @@ const COMMON: [&str; 24] = [
 
 /// Whether a new password will do. Length is asked for, not a mixture of symbols: that makes passwords hard to remember
 /// and not hard to guess. bcrypt reads 72 bytes and stops at NUL: what it would ignore is refused.
-pub fn check_password(password: &str, email: &str) -> Result<(), PasswordFault> {
+pub(crate) fn check_password(password: &str, email: &str) -> Result<(), PasswordFault> {
     if password.chars().count() < 12 || password.len() > 72 || password.contains('\0') {
         return Err(PasswordFault::Length);
     }

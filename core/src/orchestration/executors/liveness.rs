@@ -22,7 +22,7 @@ pub(super) const LEAVE_WITHIN: Duration = Duration::from_secs(20);
 pub(super) const MISSING_FOR: Duration = Duration::from_secs(600);
 
 /// Voids the ticket of an executor that has not traded it; `false` if it has, or is trading it right now.
-pub async fn void_ticket(tx: &Tx<'_>, id: ExecutorId) -> Result<bool, DbError> {
+pub(crate) async fn void_ticket(tx: &Tx<'_>, id: ExecutorId) -> Result<bool, DbError> {
     store::void_ticket(tx, id).await
 }
 
@@ -94,7 +94,7 @@ pub(super) async fn record_stop(
 
 /// Finds executors whose launch was not recorded, because the worker died right after it. What was never launched is
 /// marked as stopped once its attempt is over.
-pub async fn adopt_unrecorded(deps: &Deps, launcher: &dyn Launcher) -> Result<usize, ExecutorError> {
+pub(crate) async fn adopt_unrecorded(deps: &Deps, launcher: &dyn Launcher) -> Result<usize, ExecutorError> {
     let limit = sweep_failures::limit(BATCH);
     let found = store::unrecorded(&deps.db.conn().await?, launcher.name(), RECORD_WITHIN, limit).await?;
     let mut adopted = 0;
@@ -123,7 +123,7 @@ async fn adopt(
 
 /// Stops executors that hold no task any more, and those that were asked to stop and did not. An apply that holds the
 /// state lock first gets [`Launcher::apply_stop_delay`] to upload its state.
-pub async fn stop_unwanted(deps: &Deps, launcher: &dyn Launcher) -> Result<usize, ExecutorError> {
+pub(crate) async fn stop_unwanted(deps: &Deps, launcher: &dyn Launcher) -> Result<usize, ExecutorError> {
     let (limit, delay) = (sweep_failures::limit(BATCH), launcher.apply_stop_delay());
     let unwanted =
         store::take_unwanted(&deps.db.conn().await?, (launcher.name(), None), LEAVE_WITHIN, limit, delay)

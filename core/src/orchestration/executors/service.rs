@@ -12,7 +12,8 @@ use crate::delivery::runs;
 use crate::formats::ids::{ExecutorId, RunId, TaskId};
 use crate::formats::protocol::{CancelMode, HeartbeatAnswer};
 use crate::orchestration::dispatch;
-pub use crate::platform::attempts::{ExecutorCaller, is_to_stop, request_stop, still_holds};
+pub use crate::platform::attempts::ExecutorCaller;
+pub(crate) use crate::platform::attempts::{is_to_stop, request_stop, still_holds};
 use crate::platform::db;
 use crate::platform::db::Tx;
 use crate::platform::ports::{LaunchError, LaunchRequest};
@@ -172,7 +173,7 @@ pub async fn mark_stopped(tx: &Tx<'_>, id: ExecutorId, reason: &str) -> Result<b
 }
 
 /// The executor of an attempt, if one was prepared.
-pub async fn find_of_attempt(
+pub(crate) async fn find_of_attempt(
     query: &impl db::Query,
     task: TaskId,
     lease_token: i64,

@@ -10,7 +10,7 @@ use crate::targets::workspaces::{InvalidField, WorkspaceError};
 /// The workspaces that the caller can access whose latest run has this status or status reason, or for `none`, that have no
 /// run. A finished drift check also matches `drift_found` or `no_changes`. `among` limits the search.
 #[plumbline_macros::boxed]
-pub async fn find(
+pub(crate) async fn find(
     deps: &Deps,
     ctx: &Ctx,
     word: &str,

@@ -47,7 +47,7 @@ impl Capability {
     pub const ALL: [Self; 4] = [Self::Read, Self::Plan, Self::Apply, Self::Admin];
 
     /// The highest role that a key of this capability acts with.
-    pub fn ceiling(self) -> Role {
+    pub(crate) fn ceiling(self) -> Role {
         match self {
             Self::Read => Role::Viewer,
             Self::Plan | Self::Apply => Role::Operator,

@@ -103,7 +103,7 @@ impl Permission {
     ];
 
     /// The least role that has the permission; `None` means superadmins only.
-    pub fn least_role(self) -> Option<Role> {
+    pub(crate) fn least_role(self) -> Option<Role> {
         match self {
             Self::Read | Self::ViewAudit => Some(Role::Viewer),
             Self::ReadTasks
@@ -137,7 +137,7 @@ impl Permission {
 
     /// The least capability of an API key that has the permission, if its owner's role has it, too; `None` means that
     /// no key has it: people, keys and units are for people.
-    pub fn least_capability(self) -> Option<Capability> {
+    pub(crate) fn least_capability(self) -> Option<Capability> {
         match self {
             Self::Read => Some(Capability::Read),
             Self::ReadTasks

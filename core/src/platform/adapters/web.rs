@@ -256,7 +256,7 @@ pub async fn addresses_of(
 }
 
 /// What is said of a host that does not answer.
-pub fn away(host: &str) -> WebError {
+pub(crate) fn away(host: &str) -> WebError {
     WebError::Unavailable(format!("{host} cannot be reached"))
 }
 
@@ -278,7 +278,7 @@ pub fn unconnected(host: &str, error: &(dyn Error + 'static)) -> WebError {
 }
 
 /// What is said of a host whose certificate nobody vouches for.
-pub fn distrusted(host: &str) -> WebError {
+pub(crate) fn distrusted(host: &str) -> WebError {
     WebError::Refused(format!("the TLS certificate of {host} is not trusted"))
 }
 

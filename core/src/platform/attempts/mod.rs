@@ -5,4 +5,4 @@ mod model;
 mod store;
 
 pub use model::{ExecutorCaller, InstanceCaller, InventoryCaller, RunReader, TaskIdentity};
-pub use store::{is_to_stop, request_stop, still_holds};
+pub(crate) use store::{is_to_stop, request_stop, still_holds};

@@ -17,7 +17,7 @@ pub enum Signed {
 
 /// What is wrong with a checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum CheckpointFault {
+pub(crate) enum CheckpointFault {
     /// A number is missing or repeated.
     #[error("a preceding checkpoint is missing")]
     Gap,
@@ -43,7 +43,7 @@ pub enum CheckpointFault {
 
 /// One checkpoint as stored.
 #[derive(Clone, Copy, Debug)]
-pub struct CheckpointLink<'a> {
+pub(crate) struct CheckpointLink<'a> {
     /// Its number.
     pub sequence: i64,
     /// What it says it hashes to.
@@ -58,7 +58,7 @@ pub struct CheckpointLink<'a> {
 /// body names the digest of the one before: so a key that was replaced need not be known for ever. Only the newest heads
 /// are kept.
 #[derive(Clone, Debug)]
-pub struct CheckpointWalk {
+pub(crate) struct CheckpointWalk {
     sequence: i64,
     hash: Sha256Digest,
     heads: Vec<HeadView>,
@@ -91,12 +91,12 @@ impl CheckpointWalk {
     }
 
     /// The number of the last checkpoint seen; 0 before the first.
-    pub fn sequence(&self) -> i64 {
+    pub(crate) fn sequence(&self) -> i64 {
         self.sequence
     }
 
     /// Checks that the next checkpoint follows, and moves past it.
-    pub fn step(&mut self, link: &CheckpointLink<'_>) -> Result<(), CheckpointFault> {
+    pub(crate) fn step(&mut self, link: &CheckpointLink<'_>) -> Result<(), CheckpointFault> {
         let (expected, previous) = (self.sequence + 1, self.hash);
         // Moves on even after a fault, so that one changed checkpoint is reported once and not for all that follow.
         (self.sequence, self.hash) = (link.sequence, link.hash);
@@ -124,7 +124,7 @@ impl CheckpointWalk {
     }
 
     /// What is wrong with the end.
-    pub fn finish(&self) -> Option<(i64, CheckpointFault)> {
+    pub(crate) fn finish(&self) -> Option<(i64, CheckpointFault)> {
         self.unvouched.map(|sequence| (sequence, CheckpointFault::Signer))
     }
 }

@@ -38,7 +38,8 @@ mod tests;
 mod verification;
 mod views;
 
-pub use checkpoint_walk::{CheckpointFault, CheckpointLink, CheckpointWalk, Signed};
+pub use checkpoint_walk::Signed;
+pub(crate) use checkpoint_walk::{CheckpointFault, CheckpointLink, CheckpointWalk};
 pub use error::AuditError;
 #[cfg(feature = "signatures")]
 pub use export_walk::{EXPORT_FORMAT, ExportError, ExportLine, ExportWalk};
@@ -46,7 +47,8 @@ pub use export_walk::{EXPORT_FORMAT, ExportError, ExportLine, ExportWalk};
 pub use keys::{PublicKey, PublicKeyError};
 pub use model::{Action, ChainId, Cursor, Entry, Filter};
 pub(crate) use rules::canonical_json;
-pub use rules::{ChainWalk, Draft, Fault, Fields, Link, link_hash};
+pub(crate) use rules::link_hash;
+pub use rules::{ChainWalk, Draft, Fault, Fields, Link};
 #[cfg(feature = "store")]
 pub use signing::LocalSigner;
 pub use views::{AcknowledgedRestore, CheckpointRange, VerificationPage};

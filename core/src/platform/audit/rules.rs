@@ -193,7 +193,7 @@ fn write_string(text: &str, out: &mut String) {
 }
 
 /// The hash of an entry that follows `previous`.
-pub fn link_hash(previous: Sha256Digest, canonical: &[u8]) -> Sha256Digest {
+pub(crate) fn link_hash(previous: Sha256Digest, canonical: &[u8]) -> Sha256Digest {
     Sha256Digest::of_both(&previous.0, canonical)
 }
 

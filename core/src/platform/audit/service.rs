@@ -26,7 +26,7 @@ pub async fn record(query: &impl Query, entry: &Entry) -> Result<(), DbError> {
 
 /// Appends entries to their chains, in the order of the chains' ids, the platform's first: two transactions that write to
 /// several chains never wait for each other in a circle.
-pub async fn record_all(query: &impl Query, entries: Vec<Entry>) -> Result<(), DbError> {
+pub(crate) async fn record_all(query: &impl Query, entries: Vec<Entry>) -> Result<(), DbError> {
     let mut drafts = Vec::from_iter(entries.iter().map(Draft::of));
     drafts.sort_by_key(|draft| draft.chain);
     if drafts.is_empty() {
@@ -37,7 +37,7 @@ pub async fn record_all(query: &impl Query, entries: Vec<Entry>) -> Result<(), D
 
 /// Records that somebody reads something of a run, unless the log has said the same of the same reader within `period`:
 /// whoever follows a growing log asks each second. Of two at once both may record it.
-pub async fn record_read(query: &impl Query, entry: &Entry, period: Duration) -> Result<(), DbError> {
+pub(crate) async fn record_read(query: &impl Query, entry: &Entry, period: Duration) -> Result<(), DbError> {
     if store::says(query, entry, period).await? { Ok(()) } else { record(query, entry).await }
 }
 

@@ -114,7 +114,7 @@ pub struct CheckpointView {
 
 impl CheckpointView {
     /// Faults reported at most.
-    pub const FAULTS_MAX: usize = 100;
+    pub(crate) const FAULTS_MAX: usize = 100;
 }
 
 /// Audit checkpoint that failed verification.
@@ -144,7 +144,7 @@ pub struct Verification {
 
 impl Verification {
     /// Broken places reported at most.
-    pub const BROKEN_MAX: usize = 100;
+    pub(crate) const BROKEN_MAX: usize = 100;
 }
 
 /// Result of an audit log verification, or of one page of it. The counts include earlier pages, and each failure is

@@ -7,7 +7,7 @@ use crate::formats::text::is_line;
 pub(super) const DEFAULT_SLUG: &str = "default";
 
 /// Refuses what cannot be a slug.
-pub fn check_slug(slug: &str) -> Result<(), BusinessUnitError> {
+pub(crate) fn check_slug(slug: &str) -> Result<(), BusinessUnitError> {
     let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     let shaped = (3..=64).contains(&slug.len())
         && slug.bytes().all(inner)
@@ -24,7 +24,7 @@ pub fn check_slug(slug: &str) -> Result<(), BusinessUnitError> {
 }
 
 /// Refuses what cannot be a name.
-pub fn check_name(name: &str) -> Result<(), BusinessUnitError> {
+pub(crate) fn check_name(name: &str) -> Result<(), BusinessUnitError> {
     if is_line(name, 255) {
         return Ok(());
     }

@@ -132,7 +132,7 @@ pub async fn list(
 }
 
 /// Those of the units that exist, and whether they are archived.
-pub async fn find_archived(
+pub(crate) async fn find_archived(
     query: &impl Query,
     ids: &[BusinessUnitId],
 ) -> Result<Vec<(BusinessUnitId, bool)>, DbError> {
@@ -140,7 +140,7 @@ pub async fn find_archived(
 }
 
 /// The unit in use that has this slug, if the caller sees it.
-pub async fn find_seen(
+pub(crate) async fn find_seen(
     query: &impl Query,
     ctx: &Ctx,
     slug: &str,
@@ -150,7 +150,7 @@ pub async fn find_seen(
 
 /// Refuses to begin something in an archived unit. Only for those who act in all units at once: in one unit
 /// [`Ctx::require`] has refused already, without another question to the database.
-pub async fn require_in_use<E>(query: &impl Query, ctx: &Ctx, unit: BusinessUnitId) -> Result<(), E>
+pub(crate) async fn require_in_use<E>(query: &impl Query, ctx: &Ctx, unit: BusinessUnitId) -> Result<(), E>
 where
     E: From<DbError> + From<AccessError>,
 {
@@ -162,7 +162,7 @@ where
 }
 
 /// The unit `default`, made if it is missing.
-pub async fn ensure_default(tx: &Tx<'_>, ids: IdSource) -> Result<BusinessUnitId, DbError> {
+pub(crate) async fn ensure_default(tx: &Tx<'_>, ids: IdSource) -> Result<BusinessUnitId, DbError> {
     match store::find_by_slug(tx, rules::DEFAULT_SLUG).await? {
         Some(id) => Ok(id),
         None => Ok(store::insert(tx, ids.mint(), rules::DEFAULT_SLUG, "Default").await?.id),
@@ -202,6 +202,6 @@ fn entry(ctx: &Ctx, action: Action, unit: &BusinessUnitView) -> Entry {
 }
 
 /// The business units that are not archived.
-pub async fn list_active(query: &impl Query) -> Result<Vec<BusinessUnitId>, DbError> {
+pub(crate) async fn list_active(query: &impl Query) -> Result<Vec<BusinessUnitId>, DbError> {
     store::list_active(query).await
 }

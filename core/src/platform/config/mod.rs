@@ -35,7 +35,9 @@ pub use overrides::AwsPrincipals;
 pub use overrides::{OverrideError, Overrides};
 pub use role_mapping::{Granted, MappingError, RoleMapping};
 #[cfg(feature = "store")]
-pub use values::{ShownValues, Values};
+pub(crate) use values::ShownValues;
+#[cfg(feature = "store")]
+pub use values::Values;
 pub use views::{
     Changed, ChannelTest, FieldView, HistoryEntry, InfracostTest, IntegrationView, SecretView, SettingView,
     SlackTest,

@@ -240,7 +240,7 @@ settings! {
 }
 
 /// The platform's setting of a name.
-pub fn find_platform(name: &str) -> Option<&'static Setting> {
+pub(crate) fn find_platform(name: &str) -> Option<&'static Setting> {
     SETTINGS.iter().copied().find(|setting| setting.level == Level::Platform && setting.name == name)
 }
 

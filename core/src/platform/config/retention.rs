@@ -8,7 +8,7 @@ use crate::platform::db::{DbError, Query};
 use crate::platform::limits::Limits;
 
 /// How long the history of a state is kept.
-pub async fn state_retention(query: &impl Query, limits: &Limits) -> Result<Retention, DbError> {
+pub(crate) async fn state_retention(query: &impl Query, limits: &Limits) -> Result<Retention, DbError> {
     let values = platform(query, &[&registry::STATE_VERSIONS, &registry::STATE_VERSION_DAYS]).await?;
     Ok(Retention {
         newest: values.integer(&registry::STATE_VERSIONS, limits),
@@ -17,7 +17,7 @@ pub async fn state_retention(query: &impl Query, limits: &Limits) -> Result<Rete
 }
 
 /// How long the logs and the artifacts of ended runs are kept; `None` is forever.
-pub async fn run_retention(
+pub(crate) async fn run_retention(
     query: &impl Query,
     limits: &Limits,
 ) -> Result<(Option<Duration>, Option<Duration>), DbError> {

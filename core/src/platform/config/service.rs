@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Map, Value as Json, json};
 
 use super::model::{Change, Given, Level, Nearby, Setting, Value};
-pub use super::retention::{run_retention, state_retention};
+pub(crate) use super::retention::{run_retention, state_retention};
 use super::store::{self, Owner, Rows, Write};
 use super::views::{self, FieldView, HistoryEntry, IntegrationView, SecretView, SettingView};
 use super::{ConfigError, Integration, ShownValues, Values, registry, rules};
@@ -35,7 +35,7 @@ pub async fn of_unit(
 }
 
 /// What everybody may know of a unit's settings: for functions that open no secret of it. One round trip.
-pub async fn shown_of_unit(
+pub(crate) async fn shown_of_unit(
     query: &impl Query,
     unit: BusinessUnitId,
     settings: &[&'static Setting],
@@ -50,7 +50,7 @@ pub async fn bcrypt_cost(deps: &Deps) -> Result<u32, DbError> {
 }
 
 /// How long the secrets of ended runs and finished tasks are kept, now.
-pub async fn run_secret_age(query: &impl Query, limits: &Limits) -> Result<Duration, DbError> {
+pub(crate) async fn run_secret_age(query: &impl Query, limits: &Limits) -> Result<Duration, DbError> {
     let values = platform(query, &[&registry::RUN_SECRETS_HOURS]).await?;
     Ok(values.duration(&registry::RUN_SECRETS_HOURS, limits))
 }

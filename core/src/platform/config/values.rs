@@ -96,7 +96,7 @@ impl Values {
 
 /// What can be known of a unit's settings without opening a secret.
 #[derive(Clone, Debug)]
-pub struct ShownValues(BTreeMap<String, Option<Json>>);
+pub(crate) struct ShownValues(BTreeMap<String, Option<Json>>);
 
 impl ShownValues {
     pub(super) fn new(set: BTreeMap<String, Option<Json>>) -> Self {
@@ -104,12 +104,12 @@ impl ShownValues {
     }
 
     /// Whether somebody has set it, secret or not.
-    pub fn has(&self, setting: &Setting) -> bool {
+    pub(crate) fn has(&self, setting: &Setting) -> bool {
         self.0.contains_key(setting.name)
     }
 
     /// The value of an integer setting that has a constant default.
-    pub fn integer(&self, setting: &Setting) -> i64 {
+    pub(crate) fn integer(&self, setting: &Setting) -> i64 {
         let set = self.0.get(setting.name).and_then(Option::as_ref);
         match (set.and_then(|value| rules::stored(setting, value)), setting.default) {
             (Some(Value::Integer(number)), _) | (_, Fallback::Integer(number)) => number,
@@ -126,7 +126,7 @@ impl ShownValues {
     }
 
     /// What holds for a word, text or address that is no secret.
-    pub fn text(&self, setting: &Setting) -> Option<String> {
+    pub(crate) fn text(&self, setting: &Setting) -> Option<String> {
         let set = self.0.get(setting.name).and_then(Option::as_ref);
         match (set.and_then(|value| rules::stored(setting, value)), setting.default) {
             (Some(Value::Text(text)), _) => Some(text),

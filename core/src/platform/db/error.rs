@@ -44,7 +44,7 @@ impl DbError {
     }
 
     /// Whether the named unique constraint was violated.
-    pub fn is_duplicate_of(&self, name: &str) -> bool {
+    pub(crate) fn is_duplicate_of(&self, name: &str) -> bool {
         matches!(self, Self::Duplicate { constraint } if constraint == name)
     }
 }

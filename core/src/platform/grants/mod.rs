@@ -24,4 +24,5 @@ mod tests;
 pub use error::GrantError;
 pub use model::{Grant, GrantChange, GrantView, Grantees, NewGrant, Operation, Right};
 pub use refusals::{ROLE_REFUSAL, missing_rights};
-pub use rules::{Held, HeldGrant, Source};
+pub(crate) use rules::HeldGrant;
+pub use rules::{Held, Source};

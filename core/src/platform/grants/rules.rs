@@ -16,7 +16,7 @@ pub struct Held {
 
 /// A grant, prepared for many decisions.
 #[derive(Clone, Debug)]
-pub struct HeldGrant {
+pub(crate) struct HeldGrant {
     id: Uuid,
     /// One bit per [`Operation`].
     operations: u8,
@@ -32,7 +32,7 @@ pub enum Source {
 }
 
 impl HeldGrant {
-    pub fn new(id: Uuid, rights: &[Right], selector: Selector) -> Self {
+    pub(crate) fn new(id: Uuid, rights: &[Right], selector: Selector) -> Self {
         let operations = rights.iter().flat_map(|right| right.operations());
         Self { id, operations: operations.fold(0, |set, operation| set | bit(*operation)), selector }
     }

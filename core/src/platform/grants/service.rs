@@ -40,7 +40,7 @@ pub async fn allows(
 }
 
 /// Whether a user who is not the caller may perform the operation now. False if the workspace does not exist.
-pub async fn user_may(
+pub(crate) async fn user_may(
     query: &impl Query,
     user: UserId,
     workspace: WorkspaceId,

@@ -16,4 +16,4 @@ mod tests;
 
 pub use model::{Candidate, Coverage, Selector, Subject};
 pub use restriction::Restriction;
-pub use rules::Miss;
+pub(crate) use rules::Miss;

@@ -20,7 +20,7 @@ const EXAMPLES_MAX: usize = 5;
 
 /// A condition of a selector that a workspace does not meet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Miss<'a> {
+pub(crate) enum Miss<'a> {
     Name,
     Environment,
     /// The environment would match, but it is a guess.
@@ -60,7 +60,7 @@ impl Selector {
     }
 
     /// The conditions that the workspace does not meet. They are evaluated lazily, the cheapest first.
-    pub fn misses<'a>(&'a self, subject: &'a Subject) -> impl Iterator<Item = Miss<'a>> {
+    pub(crate) fn misses<'a>(&'a self, subject: &'a Subject) -> impl Iterator<Item = Miss<'a>> {
         let name = std::iter::once_with(move || self.name_miss(subject)).flatten();
         let tags = self.tags.iter().filter(move |(key, value)| subject.tags.get(*key) != Some(*value));
         self.environment_miss(subject).into_iter().chain(name).chain(tags.map(|(key, _)| Miss::Tag(key)))
@@ -139,7 +139,7 @@ impl Selector {
 
 impl Miss<'_> {
     /// The reason as a clause, for users.
-    pub fn describe(self, subject: &Subject) -> String {
+    pub(crate) fn describe(self, subject: &Subject) -> String {
         match self {
             Self::Name if subject.name.contains('*') => {
                 "a pull request's author chose part of the workspace's name, which counts only once an admin sets it".into()

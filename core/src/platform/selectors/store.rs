@@ -19,7 +19,7 @@ const BY_ID: &str = "
     FROM workspaces WHERE id = ANY ($1)";
 
 /// Omits the workspaces that do not exist.
-pub async fn subjects(
+pub(crate) async fn subjects(
     query: &impl Query,
     ids: &[WorkspaceId],
 ) -> Result<HashMap<WorkspaceId, Subject>, DbError> {
@@ -42,7 +42,7 @@ const OF_UNIT: &str = "
     FROM workspaces WHERE business_unit_id = $1 AND instance_id IS DISTINCT FROM id ORDER BY shown_name, id";
 
 /// Every workspace of a business unit, sorted by name. Omits those of state checks, which are their own `instance_id`.
-pub async fn of_unit(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Candidate>, DbError> {
+pub(crate) async fn of_unit(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Candidate>, DbError> {
     query.query(OF_UNIT, &[&unit]).await?.iter().map(read_candidate).collect()
 }
 

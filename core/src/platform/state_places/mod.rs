@@ -5,6 +5,7 @@ mod model;
 mod open;
 
 pub use crate::formats::workspaces::StateBackend;
-pub use model::{StateAccess, StatePlace, StoreAccount};
+pub(crate) use model::StoreAccount;
+pub use model::{StateAccess, StatePlace};
 #[cfg(feature = "store")]
 pub use open::OpenStores;

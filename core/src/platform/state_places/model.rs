@@ -6,7 +6,7 @@ use crate::platform::secrets::SecretText;
 
 /// The account whose place it is, by the id of its row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum StoreAccount {
+pub(crate) enum StoreAccount {
     /// An AWS account.
     Aws(AwsAccountId),
     /// An Azure subscription.

@@ -19,7 +19,11 @@ pub const PRIORITY: i32 = Work::Background.priority();
 const SHARE: i64 = 4;
 
 /// Queues the task that starts the unit's due scans. Wake the worker after the commit.
-pub async fn request_dispatch(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId) -> Result<(), DbError> {
+pub(crate) async fn request_dispatch(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+) -> Result<(), DbError> {
     let kind = TaskKind::ScanDispatch;
     service::enqueue(tx, ids, &NewTask::new(kind, unit, unit, kind.as_str().to_owned())).await?;
     Ok(())
@@ -27,7 +31,7 @@ pub async fn request_dispatch(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId) 
 
 /// How many more scans of a class the unit may start. Executors are also limited to a quarter of the
 /// installation's. Busy units refill that quarter at once, so a unit without a scan may start one in a second quarter.
-pub async fn room(
+pub(crate) async fn room(
     query: &impl Query,
     unit: BusinessUnitId,
     class: TaskClass,

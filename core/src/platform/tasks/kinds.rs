@@ -153,7 +153,7 @@ kinds! {
 
 impl TaskKind {
     /// Whether the task changes infrastructure. A freeze holds such tasks, and they fail after a restore.
-    pub fn changes_infrastructure(self) -> bool {
+    pub(crate) fn changes_infrastructure(self) -> bool {
         matches!(
             self,
             Self::RunApply | Self::InstanceProvision | Self::InstanceUpgrade | Self::InstanceDeprovision

@@ -45,14 +45,13 @@ mod waits_store;
 #[cfg(feature = "store")]
 pub(crate) use kinds::Subject;
 pub use kinds::TaskKind;
+pub(crate) use model::LiveLease;
 pub use model::{
-    Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,
-    TaskClass, TaskError, TaskStatus, TaskView,
+    Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, NewTask, TaskClass,
+    TaskError, TaskStatus, TaskView,
 };
-pub use rules::{
-    AttemptExecutor, NOT_BEGUN_DELAY, Silent, UNSTARTED_MAX, Verdict, after_failure, attempts_max, backoff,
-    on_silence,
-};
+pub use rules::{AttemptExecutor, NOT_BEGUN_DELAY, Silent, UNSTARTED_MAX, Verdict, attempts_max};
+pub(crate) use rules::{after_failure, backoff, on_silence};
 #[cfg(feature = "store")]
 pub use store::TaskFilter;
 #[cfg(feature = "store")]

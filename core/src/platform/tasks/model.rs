@@ -162,7 +162,7 @@ pub struct Lease {
 
 /// A lease of which more is known than that nobody has taken it away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LiveLease {
+pub(crate) struct LiveLease {
     /// The database's time.
     pub now: DateTime<Utc>,
     /// When the attempt is over, however often it is renewed.

@@ -13,7 +13,7 @@ use crate::platform::db::{DbError, Tx};
 use crate::platform::limits::Limits;
 
 /// An agent that has not synced for this long loses its unredeemed launches. The view `pool_presence` then shows it offline.
-pub const OFFLINE_AFTER: Duration = Duration::from_secs(60);
+pub(crate) const OFFLINE_AFTER: Duration = Duration::from_secs(60);
 
 /// A pool's agents and queue.
 #[derive(Clone, Debug)]

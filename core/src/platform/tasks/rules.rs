@@ -11,7 +11,7 @@ pub fn attempts_max(kind: TaskKind) -> i32 {
 
 /// The wait before the next attempt: exponential, capped, and spread over the upper half. Never less than half, because
 /// attempts are few and one made at once is mostly wasted. `jitter` is in `0.0..1.0`; `attempts` is how many were made.
-pub fn backoff(attempts: i32, base: Duration, max: Duration, jitter: f64) -> Duration {
+pub(crate) fn backoff(attempts: i32, base: Duration, max: Duration, jitter: f64) -> Duration {
     let doublings = u32::try_from(attempts.saturating_sub(1)).unwrap_or(0).min(30);
     let ceiling = base.saturating_mul(1 << doublings).min(max);
     ceiling.mul_f64(0.5 + jitter.clamp(0.0, 1.0) / 2.0)
@@ -21,7 +21,12 @@ pub fn backoff(attempts: i32, base: Duration, max: Duration, jitter: f64) -> Dur
 pub const NOT_BEGUN_DELAY: Duration = Duration::from_secs(5);
 
 /// What follows from a failed attempt, given the wait that [`backoff`] would impose.
-pub fn after_failure(failure: &FailedAttempt, attempts: i32, attempts_max: i32, wait: Duration) -> Backoff {
+pub(crate) fn after_failure(
+    failure: &FailedAttempt,
+    attempts: i32,
+    attempts_max: i32,
+    wait: Duration,
+) -> Backoff {
     match failure {
         FailedAttempt::Permanent(_) => Backoff::DeadLettered,
         FailedAttempt::Retry(_) | FailedAttempt::RetryAfter(..) if attempts >= attempts_max => {
@@ -89,7 +94,7 @@ pub enum Verdict {
 
 /// What follows when an attempt is silent. An expired lease is not a dead executor: what may still act is stopped
 /// first, and a begun apply is given up only when the platform says that it has stopped or its wall clock has passed.
-pub fn on_silence(silent: &Silent) -> Verdict {
+pub(crate) fn on_silence(silent: &Silent) -> Verdict {
     let stopped = silent.executor != AttemptExecutor::MayLive;
     // A worker that runs a short task itself proves nothing by having no executor: only its lease tells.
     let dead = match silent.kind.class() {

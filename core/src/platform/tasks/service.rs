@@ -107,12 +107,12 @@ pub async fn find_held(query: &impl Query, lease: Lease) -> Result<Option<Claime
 }
 
 /// The lease, if it is more than held: renewed in time, within the attempt's time, and not asked to stop.
-pub async fn find_live(query: &impl Query, lease: Lease) -> Result<Option<LiveLease>, DbError> {
+pub(crate) async fn find_live(query: &impl Query, lease: Lease) -> Result<Option<LiveLease>, DbError> {
     store::find_live(query, lease).await
 }
 
 /// The same, and nothing changes it until the transaction ends.
-pub async fn lock_live(tx: &Tx<'_>, lease: Lease) -> Result<Option<LiveLease>, DbError> {
+pub(crate) async fn lock_live(tx: &Tx<'_>, lease: Lease) -> Result<Option<LiveLease>, DbError> {
     store::lock_live(tx, lease).await
 }
 
@@ -197,12 +197,12 @@ pub async fn record_progress(db: &Db, lease: Lease, fields: &Value) -> Result<()
 }
 
 /// The attempt waits for something else, and holds nothing meanwhile: it goes on when it is [`hasten`]ed, or after `delay`.
-pub async fn park(tx: &Tx<'_>, lease: Lease, delay: Duration) -> Result<(), TaskError> {
+pub(crate) async fn park(tx: &Tx<'_>, lease: Lease, delay: Duration) -> Result<(), TaskError> {
     leave(tx, Leaving { lease, outcome: None, error: None, result: None, delay, unburned: true }).await
 }
 
 /// Makes the subject's queued tasks due now. Wake the worker after the commit.
-pub async fn hasten(tx: &Tx<'_>, subject_id: uuid::Uuid) -> Result<(), DbError> {
+pub(crate) async fn hasten(tx: &Tx<'_>, subject_id: uuid::Uuid) -> Result<(), DbError> {
     store::hasten(tx, subject_id).await
 }
 

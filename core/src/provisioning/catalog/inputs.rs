@@ -19,7 +19,7 @@ pub struct Inputs(Map<String, Value>);
 
 impl Inputs {
     /// What was checked when it was stored.
-    pub fn from_stored(value: Value) -> Self {
+    pub(crate) fn from_stored(value: Value) -> Self {
         match value {
             Value::Object(inputs) => Self(inputs),
             _ => Self(Map::new()),
@@ -27,7 +27,7 @@ impl Inputs {
     }
 
     /// The inputs.
-    pub fn as_map(&self) -> &Map<String, Value> {
+    pub(crate) fn as_map(&self) -> &Map<String, Value> {
         &self.0
     }
 }
@@ -86,7 +86,7 @@ pub(crate) fn apply_patch(schema: &Value, inputs: &mut Map<String, Value>, patch
 }
 
 /// Lays values over others: objects field by field, everything else as a whole.
-pub fn merge(under: &mut Map<String, Value>, over: &Map<String, Value>) {
+pub(crate) fn merge(under: &mut Map<String, Value>, over: &Map<String, Value>) {
     for (name, value) in over {
         match (under.get_mut(name), value) {
             (Some(Value::Object(below)), Value::Object(above)) => merge(below, above),

@@ -34,16 +34,18 @@ pub mod warnings;
 pub use crate::formats::catalog::{ChartTarget, Module};
 #[cfg(feature = "store")]
 pub use error::CatalogError;
+pub use inputs::Inputs;
+pub(crate) use inputs::merge;
 pub use inputs::{InputField, input_fields};
-pub use inputs::{Inputs, merge};
 pub use model::{
     Catalog, CatalogChange, CatalogFile, CatalogVersion, Chart, GeneratedSecret, HealthCheck, Lifetime,
     NewCatalog, OutputSource, Rollout, RolloutState, Service, ServiceChange, ServiceView, Size, Target,
 };
-pub use placeholders::{Placeholders, secret_names};
+pub(crate) use placeholders::{Placeholders, secret_names};
 #[cfg(feature = "store")]
 pub use plan::{CatalogPlan, InstanceEffect, InstanceGroup};
-pub use rules::{compare, parse, placed, targets};
+pub(crate) use rules::{compare, placed};
+pub use rules::{parse, targets};
 #[cfg(feature = "store")]
 pub(crate) use {
     extras::{AcceptedFindings, Extras},

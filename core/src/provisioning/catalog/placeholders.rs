@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 const SECRET_PREFIX: &str = "secret.";
 
 /// What the placeholders of one instance stand for.
-pub struct Placeholders<'a> {
+pub(crate) struct Placeholders<'a> {
     /// Helm release name.
     pub release: &'a str,
     /// Kubernetes namespace.
@@ -22,7 +22,7 @@ pub struct Placeholders<'a> {
 
 impl Placeholders<'_> {
     /// Replaces the known placeholders in every string. Keys are not changed.
-    pub fn fill(&self, values: &mut Map<String, Value>) {
+    pub(crate) fn fill(&self, values: &mut Map<String, Value>) {
         let mut lookup = |name: &str| match name {
             "release" => Some(self.release.to_owned()),
             "namespace" => Some(self.namespace.to_owned()),
@@ -36,7 +36,7 @@ impl Placeholders<'_> {
 }
 
 /// The names of the secrets that the values refer to.
-pub fn secret_names(values: &Map<String, Value>) -> BTreeSet<String> {
+pub(crate) fn secret_names(values: &Map<String, Value>) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     replace_in(&mut Value::Object(values.clone()), &mut |name: &str| {
         names.extend(name.strip_prefix(SECRET_PREFIX).map(str::to_owned));

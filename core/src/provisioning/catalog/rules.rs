@@ -248,7 +248,7 @@ fn filled(text: &str) -> Result<(), &'static str> {
 }
 
 /// Fills in where a release is.
-pub fn placed(text: &str, release: &str, namespace: &str) -> String {
+pub(crate) fn placed(text: &str, release: &str, namespace: &str) -> String {
     text.replace("{release}", release).replace("{namespace}", namespace)
 }
 
@@ -287,7 +287,10 @@ fn module_target(module: &Module, size: &Size) -> (Target, Value) {
 }
 
 /// What differs between two catalogs, service by service. How many instances that concerns is for the database to say.
-pub fn compare(before: &BTreeMap<String, Service>, after: &BTreeMap<String, Service>) -> Vec<ServiceChange> {
+pub(crate) fn compare(
+    before: &BTreeMap<String, Service>,
+    after: &BTreeMap<String, Service>,
+) -> Vec<ServiceChange> {
     let names: BTreeSet<&String> = before.keys().chain(after.keys()).collect();
     let change = |name: &String, change: &str, fields: Vec<String>| ServiceChange {
         name: name.clone(),

@@ -40,7 +40,7 @@ impl InstanceStatus {
     }
 
     /// Whether the move is legal.
-    pub fn may_become(self, to: Self) -> bool {
+    pub(crate) fn may_become(self, to: Self) -> bool {
         self.next().contains(&to)
     }
 

@@ -123,7 +123,8 @@ pub use model::{
 };
 #[cfg(feature = "store")]
 pub(crate) use rules::namespace;
-pub use rules::{lifetime, release_name, way_to_deleting};
+pub use rules::release_name;
+pub(crate) use rules::{lifetime, way_to_deleting};
 pub use views::{
     ForceMode, InstanceAction, InstanceAttention, InstanceChange, InstanceFilter, InstanceOverview,
     NamedDetail, NamedInstance, NewInstance, NewInstancePreview, SecretDelivery,

@@ -68,7 +68,7 @@ pub(super) fn check_name(name: &str) -> Result<(), InvalidField> {
 }
 
 /// How long an instance lives, in seconds. `None`: until somebody deletes it.
-pub fn lifetime(
+pub(crate) fn lifetime(
     allowed: &Lifetime,
     asked: Option<&str>,
     ttl_seconds_min: u64,
@@ -90,7 +90,7 @@ pub fn lifetime(
 }
 
 /// What deleting goes through from here. `None`: there is nothing left to delete.
-pub fn way_to_deleting(from: InstanceStatus) -> Option<&'static [InstanceStatus]> {
+pub(crate) fn way_to_deleting(from: InstanceStatus) -> Option<&'static [InstanceStatus]> {
     match from {
         InstanceStatus::Requested | InstanceStatus::Provisioning => {
             Some(&[InstanceStatus::Failed, InstanceStatus::Deleting])

@@ -46,7 +46,7 @@ pub fn operation_of(kind: TaskKind) -> Option<Operation> {
 }
 
 /// The service and the cluster of a Helm instance. `None` for a Terraform module or an unknown ID.
-pub async fn find_service_and_cluster(
+pub(crate) async fn find_service_and_cluster(
     query: &impl Query,
     id: InstanceId,
 ) -> Result<Option<(String, ClusterId)>, DbError> {
@@ -88,7 +88,7 @@ pub(super) async fn lock(
 
 /// Begins an executor's attempt, unless the instance's status has changed. Returns the order, its cluster, and the instance's
 /// generated secrets, which the executor must mask.
-pub async fn begin_attempt(
+pub(crate) async fn begin_attempt(
     tx: &Tx<'_>,
     keys: &Keyring,
     task: &ClaimedTask,

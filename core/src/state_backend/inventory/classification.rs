@@ -30,7 +30,7 @@ pub async fn request(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId) -> Result
 }
 
 /// Whether the classification may be wrong for a reason that does not request one, such as a deleted workspace.
-pub async fn is_outdated(query: &impl Query, unit: BusinessUnitId) -> Result<bool, DbError> {
+pub(crate) async fn is_outdated(query: &impl Query, unit: BusinessUnitId) -> Result<bool, DbError> {
     store::is_outdated(query, unit).await
 }
 

@@ -35,7 +35,7 @@ pub async fn sync(tx: &Tx<'_>, deps: &Deps, unit: BusinessUnitId) -> Result<bool
 }
 
 /// Whether a scan of the unit is due or requested.
-pub async fn has_due(query: &impl Query, unit: BusinessUnitId) -> Result<bool, DbError> {
+pub(crate) async fn has_due(query: &impl Query, unit: BusinessUnitId) -> Result<bool, DbError> {
     super::store::scans::has_due(query, unit).await
 }
 

@@ -75,7 +75,7 @@ pub(crate) async fn summarize(
 }
 
 /// The number of assets in each class, across all business units. The caller authorizes the request.
-pub async fn count_by_class(query: &impl Query) -> Result<IacCounts, DbError> {
+pub(crate) async fn count_by_class(query: &impl Query) -> Result<IacCounts, DbError> {
     Ok(store::assets::count(query, None, &AssetFilter::default()).await?.0)
 }
 

@@ -19,7 +19,7 @@ const ROUNDS_MAX: usize = 3;
 static READING: Semaphore = Semaphore::const_new(1);
 
 /// Asks for the workspace's newest state to be indexed, unless that is waiting already.
-pub async fn enqueue(
+pub(crate) async fn enqueue(
     tx: &Tx<'_>,
     ids: IdSource,
     unit: BusinessUnitId,
@@ -101,6 +101,6 @@ fn failed(error: &StateError) -> FailedAttempt {
 }
 
 /// The attempts are spent: the sweep retries this version after an hour.
-pub async fn dead_lettered(tx: &Tx<'_>, task: &ClaimedTask) -> Result<(), DbError> {
+pub(crate) async fn dead_lettered(tx: &Tx<'_>, task: &ClaimedTask) -> Result<(), DbError> {
     store::set_failed(tx, task.business_unit_id, WorkspaceId(task.subject_id)).await
 }

@@ -43,7 +43,7 @@ pub enum AdoptionRefusal {
 
 /// What decides an adoption about the state that a workspace has.
 #[derive(Clone, Copy, Debug)]
-pub struct ExistingState<'a> {
+pub(crate) struct ExistingState<'a> {
     /// The lineage of the head.
     pub lineage: &'a str,
     /// The serial of the head.
@@ -57,7 +57,7 @@ pub struct ExistingState<'a> {
 }
 
 /// Decides an adoption. `existing` is `None` before the workspace's first state.
-pub fn judge_adoption(
+pub(crate) fn judge_adoption(
     existing: Option<ExistingState<'_>>,
     adoption: &Adoption,
 ) -> Result<AdoptionEffect, AdoptionRefusal> {

@@ -30,7 +30,7 @@ struct Known<'a> {
 }
 
 /// Reads what a state says about itself; its resources are counted, nothing of them is kept or copied.
-pub fn parse_state(body: &[u8]) -> Result<StateFacts, BadState> {
+pub(crate) fn parse_state(body: &[u8]) -> Result<StateFacts, BadState> {
     if body.iter().all(u8::is_ascii_whitespace) {
         return Err(BadState::Empty);
     }

@@ -32,8 +32,9 @@ pub use crate::formats::states::{
     Adoption, AdoptionAnswer, AdoptionEffect, BadState, SERIAL_MAX, Says, StateFacts,
 };
 pub use crate::platform::config::Retention;
-pub use adoption::{AdoptionRefusal, ExistingState, judge_adoption};
-pub use body::parse_state;
+pub use adoption::AdoptionRefusal;
+pub(crate) use adoption::{ExistingState, judge_adoption};
+pub(crate) use body::parse_state;
 pub use contents::{Addresses, StateDiff, StateOutput, StateOutputs, Unreadable, Withheld};
 #[cfg(feature = "store")]
 pub use error::{StateError, StateHeld};
@@ -42,8 +43,7 @@ pub use model::{
     StateVersionView, StateWrites,
 };
 pub use pins_view::{ExternalStateView, UnacceptedBackend};
-pub use rules::{
-    HeldBy, Lock, QuarantineReason, RefuseReason, Verdict, Write, WriteFence, judge_content, judge_write,
-};
+pub use rules::{HeldBy, Lock, QuarantineReason, RefuseReason, Verdict, Write, WriteFence};
+pub(crate) use rules::{judge_content, judge_write};
 #[cfg(feature = "store")]
 pub(crate) use store::external;

@@ -109,7 +109,7 @@ impl LockInfo {
     }
 
     /// The same lock, whose holder is told by us: what a run's terraform says about itself leads nobody to the run.
-    pub fn told_by_us(&self, who: &str, info: &str) -> Self {
+    pub(crate) fn told_by_us(&self, who: &str, info: &str) -> Self {
         let mut told: serde_json::Map<String, Value> =
             serde_json::from_str(&self.verbatim).unwrap_or_default();
         told.insert("ID".into(), self.id.as_str().into());

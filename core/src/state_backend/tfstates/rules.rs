@@ -158,7 +158,7 @@ pub(super) fn lock_info_of(workspace_id: WorkspaceId, locked: &Locked) -> String
 }
 
 /// Judges a write against the head and the lock, both as one row lock shows them.
-pub fn judge_write(
+pub(crate) fn judge_write(
     head: Option<&StateHead>,
     lock: Option<&Lock>,
     accept_next_lineage: bool,
@@ -193,7 +193,11 @@ pub fn judge_write(
 }
 
 /// Judges only what the body says: lineage and serial.
-pub fn judge_content(head: Option<&StateHead>, accept_next_lineage: bool, write: &Write<'_>) -> Verdict {
+pub(crate) fn judge_content(
+    head: Option<&StateHead>,
+    accept_next_lineage: bool,
+    write: &Write<'_>,
+) -> Verdict {
     judge_succession(head, accept_next_lineage, write.lineage, write.serial, |head| is_same(head, write))
 }
 

@@ -96,7 +96,7 @@ impl Granted {
 }
 
 /// Opens everything that the workspace is linked to. All look-ups are within the workspace's own unit.
-pub async fn for_attempt(
+pub(crate) async fn for_attempt(
     query: &impl Query,
     deps: &Deps,
     asked: Asked<'_>,
@@ -148,7 +148,7 @@ pub(crate) fn aws_number(workspace: &Workspace) -> Option<&str> {
 }
 
 /// Records that an executor got them: one entry for each account. The last statements of the trade.
-pub async fn record_use(
+pub(crate) async fn record_use(
     tx: &Tx<'_>,
     asked: Asked<'_>,
     executor: ExecutorId,

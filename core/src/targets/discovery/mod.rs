@@ -82,7 +82,8 @@ pub(crate) use observations::CheckGroup;
 pub use outcomes::{AtlantisFile, DiscoveryOutcome, ImportGain, ImportOutcome, UpdatedDependencies};
 #[cfg(feature = "store")]
 pub use requests::{DiscoverRequest, ImportEntry, ImportRequest};
-pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};
+pub(crate) use rules::repository_name;
+pub use rules::{CANDIDATES_MAX, Found, discover};
 #[cfg(feature = "store")]
 pub(crate) use unit_imports::follow_unit;
 #[cfg(feature = "store")]

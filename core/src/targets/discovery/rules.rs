@@ -38,7 +38,7 @@ pub fn discover<'p>(files: impl IntoIterator<Item = &'p str>, repository: &str) 
 }
 
 /// The last word of a repository's address, for naming a stack in its root.
-pub fn repository_name(repo_url: &str) -> &str {
+pub(crate) fn repository_name(repo_url: &str) -> &str {
     let name = repo_url.trim_end_matches('/').rsplit(['/', ':']).next().unwrap_or_default();
     name.strip_suffix(".git").unwrap_or(name)
 }

@@ -77,7 +77,7 @@ pub async fn find(
 
 /// The login for a chart repository; `None` if the unit has none. Only tokens and passwords are: what is made for Git
 /// alone opens no charts.
-pub async fn find_for_charts(
+pub(crate) async fn find_for_charts(
     query: &impl Query,
     deps: &Deps,
     unit: BusinessUnitId,
@@ -91,7 +91,7 @@ pub async fn find_for_charts(
 
 /// What a run may need at its repository's host: the repository's own credential, and those for submodules beside it. A
 /// key is for the repository alone, because ssh cannot tell which path asks.
-pub async fn find_for_run(
+pub(crate) async fn find_for_run(
     query: &impl Query,
     deps: &Deps,
     unit: BusinessUnitId,
@@ -141,7 +141,7 @@ pub async fn record(tx: &Tx<'_>, all: &[Opened], used_by: UsedBy, repo_url: &str
 }
 
 /// The same for several repositories at once.
-pub async fn record_each<'a>(
+pub(crate) async fn record_each<'a>(
     tx: &Tx<'_>,
     all: impl Iterator<Item = (&'a Opened, &'a str)> + Clone,
     used_by: UsedBy,

@@ -64,7 +64,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), HostAliasErr
 }
 
 /// The distinct hosts of a unit's aliases, sorted.
-pub async fn hosts(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<String>, DbError> {
+pub(crate) async fn hosts(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<String>, DbError> {
     let hosts: BTreeSet<String> =
         store::of_unit(query, unit).await?.into_iter().map(|one| one.host).collect();
     Ok(hosts.into_iter().collect())

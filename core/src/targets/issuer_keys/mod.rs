@@ -26,9 +26,8 @@ pub use error::IssuerError;
 pub use model::{Discovery, IssuerKeyStatus, IssuerKeyView, Jwk, Jwks, RotateIssuerKey, RotatedIssuerKey};
 #[cfg(feature = "store")]
 pub(crate) use rules::phase_word;
-pub use rules::{
-    IssuerOff, TOKEN_AGE_MAX, check_audience, instance_subject, inventory_subject, issuer, subject,
-};
+pub use rules::{IssuerOff, TOKEN_AGE_MAX, issuer, subject};
+pub(crate) use rules::{check_audience, instance_subject, inventory_subject};
 pub(crate) use rules::{state_check_subject, workspace_subject};
 #[cfg(feature = "store")]
 pub use signing::LocalTokenSigner;

@@ -59,7 +59,7 @@ pub(crate) fn workspace_subject(unit: BusinessUnitId, workspace: &str, phase: Ru
 }
 
 /// The subject of a business unit's inventory scans.
-pub fn inventory_subject(unit: BusinessUnitId) -> String {
+pub(crate) fn inventory_subject(unit: BusinessUnitId) -> String {
     format!("unit:{unit}:inventory")
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn state_check_subject(unit: BusinessUnitId) -> String {
 
 /// The subject of work on a catalog instance. `operator` owns the cluster; it is not the unit that ordered the instance.
 /// A service's name has no colon, so it cannot imitate another subject.
-pub fn instance_subject(operator: BusinessUnitId, service: &str, operation: Operation) -> String {
+pub(crate) fn instance_subject(operator: BusinessUnitId, service: &str, operation: Operation) -> String {
     format!("unit:{operator}:service:{service}:operation:{}", operation.as_str())
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn phase_word(phase: RunPhase) -> &'static str {
 }
 
 /// Whom a token is for: a word without blanks, as clouds compare it letter by letter.
-pub fn check_audience(audience: &str) -> Result<(), &'static str> {
+pub(crate) fn check_audience(audience: &str) -> Result<(), &'static str> {
     if (1..=AUDIENCE_CHARS_MAX).contains(&audience.len()) && audience.bytes().all(|b| b.is_ascii_graphic()) {
         return Ok(());
     }

@@ -5,7 +5,7 @@ use crate::platform::ports::BlobError;
 
 /// Why there is no store.
 #[derive(Debug, thiserror::Error)]
-pub enum StateStoreError {
+pub(crate) enum StateStoreError {
     /// The place cannot be used, or cannot be reached.
     #[error(transparent)]
     Store(#[from] BlobError),

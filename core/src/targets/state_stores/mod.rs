@@ -20,7 +20,9 @@ mod store;
 
 #[cfg(feature = "store")]
 pub use crate::platform::state_places::OpenStores;
-pub use crate::platform::state_places::{StateAccess, StateBackend, StatePlace, StoreAccount};
+pub(crate) use crate::platform::state_places::StoreAccount;
+pub use crate::platform::state_places::{StateAccess, StateBackend, StatePlace};
 #[cfg(feature = "store")]
-pub use error::StateStoreError;
-pub use rules::{Chosen, Offer, Offers, choose};
+pub(crate) use error::StateStoreError;
+pub use rules::Offer;
+pub(crate) use rules::{Chosen, Offers, choose};

@@ -18,7 +18,7 @@ pub enum Offer<T> {
 /// What the clouds have to offer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "one for each cloud")]
-pub struct Offers<T> {
+pub(crate) struct Offers<T> {
     pub s3: Offer<T>,
     pub azureblob: Offer<T>,
     pub gcs: Offer<T>,
@@ -26,7 +26,7 @@ pub struct Offers<T> {
 
 /// Where new bodies go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Chosen<T> {
+pub(crate) enum Chosen<T> {
     /// To the platform's own store.
     Platform,
     /// To what one of the clouds has offered.
@@ -37,7 +37,7 @@ pub enum Chosen<T> {
 }
 
 /// Chooses.
-pub fn choose<T>(backend: StateBackend, offers: Offers<T>) -> Chosen<T> {
+pub(crate) fn choose<T>(backend: StateBackend, offers: Offers<T>) -> Chosen<T> {
     let named = |offer: Offer<T>, no_account: &'static str, no_store: &'static str| match offer {
         Offer::Store(place) => Chosen::Place(place),
         Offer::NoStore => Chosen::Nowhere(no_store),

@@ -44,7 +44,7 @@ impl Home {
 
 /// Where new bodies of a workspace go, as its accounts say now. Of one that is gone: to the platform's store, since whoever
 /// asks will find under its lock that it is gone.
-pub async fn home_of(deps: &Deps, workspace_id: WorkspaceId) -> Result<Home, StateStoreError> {
+pub(crate) async fn home_of(deps: &Deps, workspace_id: WorkspaceId) -> Result<Home, StateStoreError> {
     let places = {
         let conn = deps.db.conn().await?;
         store::of_workspace(&conn, workspace_id).await?
@@ -70,7 +70,7 @@ pub struct Located(Option<(StateStoreId, AccountRow, StatePlace)>);
 
 /// The store where a body lies, which the caller has from a row: `None` names the platform's own, and is no question to the
 /// database.
-pub async fn locate(query: &impl Query, id: Option<StateStoreId>) -> Result<Located, DbError> {
+pub(crate) async fn locate(query: &impl Query, id: Option<StateStoreId>) -> Result<Located, DbError> {
     let Some(id) = id else { return Ok(Located(None)) };
     // It cannot go while a body lies there.
     let found = store::find(query, id).await?;
@@ -80,7 +80,7 @@ pub async fn locate(query: &impl Query, id: Option<StateStoreId>) -> Result<Loca
 }
 
 /// Opens what was located.
-pub async fn open_located(
+pub(crate) async fn open_located(
     deps: &Deps,
     Located(located): Located,
 ) -> Result<Arc<dyn BlobStore>, StateStoreError> {
@@ -89,7 +89,10 @@ pub async fn open_located(
 }
 
 /// The same for whoever asks nothing else.
-pub async fn opened(deps: &Deps, id: Option<StateStoreId>) -> Result<Arc<dyn BlobStore>, StateStoreError> {
+pub(crate) async fn opened(
+    deps: &Deps,
+    id: Option<StateStoreId>,
+) -> Result<Arc<dyn BlobStore>, StateStoreError> {
     let located = match id {
         None => Located(None),
         Some(_) => locate(&deps.db.conn().await?, id).await?,
@@ -98,7 +101,7 @@ pub async fn opened(deps: &Deps, id: Option<StateStoreId>) -> Result<Arc<dyn Blo
 }
 
 /// Names of workspaces whose bodies lie in places of an account, the first few.
-pub async fn holders(query: &impl Query, account: StoreAccount) -> Result<Vec<String>, DbError> {
+pub(crate) async fn holders(query: &impl Query, account: StoreAccount) -> Result<Vec<String>, DbError> {
     store::holders(query, account, HOLDERS_MAX).await
 }
 

@@ -96,7 +96,7 @@ pub(super) fn total<T>(merged: &[Merged<T>], length: impl Fn(&T) -> usize) -> i6
 }
 
 /// Refuses variables of a run with which it would get more than a run may have.
-pub async fn measure(
+pub(crate) async fn measure(
     query: &impl Query,
     unit: BusinessUnitId,
     workspace: WorkspaceId,

@@ -45,6 +45,5 @@ pub use model::{
 pub use rules::check_room;
 #[cfg(feature = "store")]
 pub(crate) use rules::check_secrecy;
-pub use rules::{
-    InvalidVariable, Merged, check_total, check_value, masked_tail, merge, merge_categories, size_of,
-};
+pub use rules::{InvalidVariable, Merged, masked_tail, merge, size_of};
+pub(crate) use rules::{check_total, check_value, merge_categories};

@@ -43,7 +43,7 @@ impl InvalidVariable {
 }
 
 /// Refuses what Terraform would not see as it is written.
-pub fn check_value(value: &str, is_hcl: bool) -> Result<(), &'static str> {
+pub(crate) fn check_value(value: &str, is_hcl: bool) -> Result<(), &'static str> {
     check_bytes(value)?;
     if is_hcl {
         return hcl::check(value);
@@ -132,7 +132,7 @@ pub(crate) fn check_secrecy(key: &str, is_secret: bool) -> Result<(), InvalidVar
 }
 
 /// Refuses more than one owner or one run may have.
-pub fn check_total(count: usize, bytes: i64) -> Result<(), String> {
+pub(crate) fn check_total(count: usize, bytes: i64) -> Result<(), String> {
     if count > RUN_VARIABLES_MAX {
         return Err(format!("a run can have at most {RUN_VARIABLES_MAX} variables, but has {count}"));
     }
@@ -243,7 +243,7 @@ pub fn merge<T>(all: impl IntoIterator<Item = (Origin, String, T)>) -> Vec<Merge
 }
 
 /// [`merge`] for each category on its own: Terraform variables first, then environment variables.
-pub fn merge_categories<T>(
+pub(crate) fn merge_categories<T>(
     all: impl IntoIterator<Item = (Origin, String, T)>,
     category_of: impl Fn(&T) -> VariableCategory,
 ) -> Vec<Merged<T>> {

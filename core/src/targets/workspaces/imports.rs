@@ -17,11 +17,11 @@ use crate::platform::selectors;
 use crate::platform::tasks::{self, Lease, TaskError};
 
 /// Workspaces that one transaction stores at most.
-pub const BATCH_MAX: usize = 100;
+pub(crate) const BATCH_MAX: usize = 100;
 
 /// Who imports what.
 #[derive(Clone, Debug)]
-pub struct Batch<'a> {
+pub(crate) struct Batch<'a> {
     /// Into which unit.
     pub unit: BusinessUnitId,
     /// Who asked for it.
@@ -126,7 +126,7 @@ pub(crate) async fn registered_clusters(
 
 /// Why a batch was not stored.
 #[derive(Debug, thiserror::Error)]
-pub enum ImportError {
+pub(crate) enum ImportError {
     /// Another attempt owns the task.
     #[error(transparent)]
     Task(#[from] TaskError),

@@ -14,7 +14,7 @@ pub use super::lookups_store::{details, matching, named, projects, renamed};
 /// The tag whose value is a workspace's project.
 pub const PROJECT_TAG: &str = "project";
 /// The project of a workspace without that tag.
-pub const DEFAULT_PROJECT: &str = "Default Project";
+pub(crate) const DEFAULT_PROJECT: &str = "Default Project";
 
 /// Conditions that a workspace must all meet. Tag keys are in lower case.
 #[derive(Clone, Debug, Default)]

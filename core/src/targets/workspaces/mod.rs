@@ -103,7 +103,9 @@ pub use crate::formats::workspaces::{StateWrites, Tool, WorkspaceKind, check_env
 pub use error::WorkspaceError;
 pub(crate) use inputs::{check_terraform_workspace, check_var_files};
 pub use model::{Blocked, DriftStatus, Locked, PathStatus, Workspace, WorkspaceOrder, WorkspaceSearch};
-pub use requests::{NewWorkspace, WorkspaceChange, present};
-pub use rules::{Links, Settings, TagFilter, check_version};
+pub(crate) use requests::present;
+pub use requests::{NewWorkspace, WorkspaceChange};
+pub(crate) use rules::check_version;
+pub use rules::{Links, Settings, TagFilter};
 #[cfg(feature = "store")]
 pub(crate) use rules::{check_account, check_region};

@@ -170,7 +170,7 @@ pub struct Workspace {
 
 impl Workspace {
     /// Whether the run that has waited longest may begin.
-    pub fn takes_next_run(&self) -> bool {
+    pub(crate) fn takes_next_run(&self) -> bool {
         self.active_run_id.is_none() && self.blocked.is_none() && self.locked.is_none()
     }
 }

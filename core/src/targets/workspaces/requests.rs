@@ -92,7 +92,7 @@ impl Default for NewWorkspace {
 
 impl NewWorkspace {
     /// The workspace of a catalog instance; nothing is checked yet.
-    pub fn of_module(module: &Module, name: &str) -> Self {
+    pub(crate) fn of_module(module: &Module, name: &str) -> Self {
         Self {
             name: name.to_owned(),
             environment: module.environment.clone(),
@@ -198,7 +198,7 @@ impl WorkspaceChange {
 }
 
 /// Tells `null` (clear it) from an absent field (keep it).
-pub fn present<'de, D, T>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
+pub(crate) fn present<'de, D, T>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,

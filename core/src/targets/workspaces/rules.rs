@@ -213,7 +213,7 @@ pub(crate) fn check_region(region: &str) -> Result<(), &'static str> {
 }
 
 /// Refuses anything but one exact version of a tool.
-pub fn check_version(version: &str) -> Result<(), &'static str> {
+pub(crate) fn check_version(version: &str) -> Result<(), &'static str> {
     match semver::Version::parse(version) {
         Ok(parsed) if parsed.build.is_empty() => Ok(()),
         _ => Err("must be an exact version, such as 1.10.5"),

@@ -107,7 +107,11 @@ pub async fn lock(tx: &Tx<'_>, scope: Scope, id: WorkspaceId) -> Result<Option<W
 }
 
 /// Says which run may change the workspace now. The caller holds its lock.
-pub async fn set_active_run(tx: &Tx<'_>, id: WorkspaceId, run_id: Option<RunId>) -> Result<(), DbError> {
+pub(crate) async fn set_active_run(
+    tx: &Tx<'_>,
+    id: WorkspaceId,
+    run_id: Option<RunId>,
+) -> Result<(), DbError> {
     store::set_active_run(tx, id, run_id).await
 }
 
@@ -123,7 +127,7 @@ pub(crate) async fn block_without_run(tx: &Tx<'_>, id: WorkspaceId, reason: &str
 }
 
 /// Id, name and repository of a unit's workspaces whose repository may be at the host, newest first.
-pub async fn at_host(
+pub(crate) async fn at_host(
     query: &impl Query,
     unit: BusinessUnitId,
     host_name: &str,

@@ -37,7 +37,7 @@ impl Resource {
 
     /// Adds a to-many relationship.
     #[must_use]
-    pub fn related_to_all(mut self, name: &str, resources: &[Self]) -> Self {
+    pub(crate) fn related_to_all(mut self, name: &str, resources: &[Self]) -> Self {
         let data: Vec<Value> =
             resources.iter().map(|one| json!({ "type": one.kind, "id": one.id })).collect();
         self.relationships.insert(name.into(), json!({ "data": data }));
@@ -81,7 +81,7 @@ impl Document {
     }
 
     #[must_use]
-    pub fn including(mut self, resources: Vec<Resource>) -> Self {
+    pub(crate) fn including(mut self, resources: Vec<Resource>) -> Self {
         if !resources.is_empty() {
             self.body["included"] = json!(resources);
         }

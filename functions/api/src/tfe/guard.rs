@@ -27,7 +27,7 @@ use crate::problem::{Problem, naming_rights};
 
 /// The workspace of the route's subject. It is in the caller's business unit and within their key's reach.
 #[derive(Clone, Copy, Debug)]
-pub struct Located(pub WorkspaceId);
+pub(crate) struct Located(pub WorkspaceId);
 
 impl FromRequestParts<Deps> for Located {
     type Rejection = Problem;

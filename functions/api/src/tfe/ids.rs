@@ -5,12 +5,12 @@ use uuid::Uuid;
 use crate::problem::Problem;
 
 pub const APPLY: &str = "apply-";
-pub const CONFIGURATION_VERSION: &str = "cv-";
+pub(crate) const CONFIGURATION_VERSION: &str = "cv-";
 pub const OUTPUT: &str = "wsout-";
 pub const PLAN: &str = "plan-";
 pub const PROJECT: &str = "prj-";
 pub const RUN: &str = "run-";
-pub const STATE_VERSION: &str = "sv-";
+pub(crate) const STATE_VERSION: &str = "sv-";
 pub const TAG: &str = "tag-";
 pub const USER: &str = "user-";
 pub const VARIABLE: &str = "var-";

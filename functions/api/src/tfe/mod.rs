@@ -44,7 +44,7 @@ use plumbline_core::Deps;
 use crate::lambda_payloads;
 use crate::problem::Problem;
 
-pub use guard::Located;
+pub(crate) use guard::Located;
 pub(crate) use table::handler;
 pub use table::{Access, Call, Locator, Route, Subject};
 
@@ -88,7 +88,7 @@ pub(crate) fn router() -> Router<Deps> {
 
 /// The answer for a feature of HCP Terraform that Plumbline lacks. Clients hide the text of a 404 and retry a 501 for
 /// minutes, so it is a 400.
-pub fn not_supported(detail: impl Into<String>) -> Problem {
+pub(crate) fn not_supported(detail: impl Into<String>) -> Problem {
     Problem::new(StatusCode::BAD_REQUEST, "not-supported", "Not supported by Plumbline", detail)
 }
 

@@ -24,7 +24,7 @@ pub(super) fn is_client(headers: &HeaderMap, product: &str) -> bool {
 
 /// A JSON object with any content type. An empty body and `null` count as `{}`.
 #[derive(Clone, Debug)]
-pub struct Lenient<T>(pub T);
+pub(crate) struct Lenient<T>(pub T);
 
 impl<T: DeserializeOwned> FromRequest<Deps> for Lenient<T> {
     type Rejection = Problem;
@@ -41,7 +41,7 @@ impl<T: DeserializeOwned> FromRequest<Deps> for Lenient<T> {
 
 /// The `data` of a JSON:API request. Missing attributes are their type's default.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Input<A> {
+pub(crate) struct Input<A> {
     #[serde(default)]
     pub attributes: A,
     #[serde(default)]
@@ -50,7 +50,7 @@ pub struct Input<A> {
 
 impl<A> Input<A> {
     /// The ID in a to-one relationship.
-    pub fn related(&self, name: &str) -> Option<&str> {
+    pub(crate) fn related(&self, name: &str) -> Option<&str> {
         self.relationships[name]["data"]["id"].as_str()
     }
 }
@@ -85,7 +85,7 @@ impl<A: DeserializeOwned + Default> FromRequest<Deps> for Input<A> {
 
 /// The query. Unknown parameters are ignored.
 #[derive(Clone, Debug)]
-pub struct Params(pub Vec<(String, String)>);
+pub(crate) struct Params(pub Vec<(String, String)>);
 
 impl FromRequestParts<Deps> for Params {
     type Rejection = Problem;
@@ -98,23 +98,23 @@ impl FromRequestParts<Deps> for Params {
 
 impl Params {
     /// A parameter's value, unless it is empty.
-    pub fn get(&self, name: &str) -> Option<&str> {
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|(key, value)| key == name && !value.is_empty()).map(|(_, value)| value.as_str())
     }
 
     /// The values of a parameter that is repeated or separated by commas.
-    pub fn list(&self, name: &str) -> Vec<&str> {
+    pub(crate) fn list(&self, name: &str) -> Vec<&str> {
         let values = self.0.iter().filter(|(key, _)| key == name).flat_map(|(_, value)| value.split(','));
         values.map(str::trim).filter(|value| !value.is_empty()).collect()
     }
 
     /// Whether `include` names the relationship, with hyphens or underscores.
-    pub fn includes(&self, name: &str) -> bool {
+    pub(crate) fn includes(&self, name: &str) -> bool {
         self.list("include").into_iter().any(|given| given.replace('_', "-") == name.replace('_', "-"))
     }
 
     /// `page[number]` and `page[size]`.
-    pub fn paging(&self) -> Result<Paging, Problem> {
+    pub(crate) fn paging(&self) -> Result<Paging, Problem> {
         let number = |name: &str, default: usize| match self.get(name).map(str::parse::<usize>) {
             None | Some(Ok(0)) => Ok(default),
             Some(Ok(number)) => Ok(number),

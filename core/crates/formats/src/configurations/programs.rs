@@ -44,7 +44,7 @@ impl Program {
     }
 
     /// The programs of an argument list, given the text at each index.
-    pub fn of_arguments(argument: impl Fn(&str) -> Option<String>) -> Vec<Self> {
+    pub(crate) fn of_arguments(argument: impl Fn(&str) -> Option<String>) -> Vec<Self> {
         let first = argument("0").unwrap_or_else(|| UNKNOWN.into());
         match argument("2") {
             Some(script) if is_shell(&first) && argument("1").as_deref() == Some("-c") => {

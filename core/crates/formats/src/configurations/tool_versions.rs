@@ -8,7 +8,7 @@ use toml::{Table, Value};
 use crate::text_files;
 
 /// The files of mise and asdf, relative to the directory that they apply to. Earlier files take precedence.
-pub const SHARED_FILES: [&str; 7] = [
+pub(crate) const SHARED_FILES: [&str; 7] = [
     "mise.toml",
     ".mise.toml",
     "mise/config.toml",

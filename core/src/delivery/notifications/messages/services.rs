@@ -8,7 +8,7 @@ use crate::formats::links;
 
 impl Message {
     /// What happened to an instance or to a service's rollout.
-    pub fn of_service(notice: &ServiceNotice, public_url: &str) -> Self {
+    pub(crate) fn of_service(notice: &ServiceNotice, public_url: &str) -> Self {
         let (icon, heading) = heading(notice.event);
         let service = &notice.service_type;
         let Some(instance) = notice.instance.as_ref().filter(|_| notice.event != Event::RolloutHalted) else {

@@ -43,7 +43,7 @@ pub(crate) fn add_upload(body: &mut Value, upload: &UploadFacts) {
 }
 
 /// The body for an event of an instance or a rollout.
-pub fn render_service(notice: &ServiceNotice, public_url: &str) -> Value {
+pub(crate) fn render_service(notice: &ServiceNotice, public_url: &str) -> Value {
     let mut body = json!(notice);
     body["version"] = json!(VERSION);
     if let Some(instance) = &notice.instance {
@@ -53,7 +53,7 @@ pub fn render_service(notice: &ServiceNotice, public_url: &str) -> Value {
 }
 
 /// What somebody sends who tries it: no run, no workspace.
-pub fn render_test(id: Uuid, business_unit: &str) -> Value {
+pub(crate) fn render_test(id: Uuid, business_unit: &str) -> Value {
     json!({ "version": VERSION, "id": id, "event": "test", "business_unit": business_unit })
 }
 

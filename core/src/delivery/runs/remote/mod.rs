@@ -12,4 +12,5 @@ mod tests;
 pub mod transcripts;
 
 pub use model::{PhaseStatus, RemoteOptions, RemoteRequest, RemoteRun, RemoteStatus};
-pub use rules::{has_changes, is_confirmable, is_unconfirmed, offers_confirmation, phase_status, status};
+pub(crate) use rules::offers_confirmation;
+pub use rules::{has_changes, is_confirmable, is_unconfirmed, phase_status, status};

@@ -55,7 +55,7 @@ pub fn is_confirmable(run: &Run) -> bool {
 
 /// What clients are told instead of [`is_confirmable`]. If another user approves before Terraform has reached its prompt,
 /// it would exit 0 without waiting for the result of the apply.
-pub fn offers_confirmation(run: &Run, remote: Option<RemoteOptions>, now: DateTime<Utc>) -> bool {
+pub(crate) fn offers_confirmation(run: &Run, remote: Option<RemoteOptions>, now: DateTime<Utc>) -> bool {
     let prompts = remote.is_some_and(|remote| !remote.is_auto_approved && !remote.is_saved);
     let is_early = run.planned_at.is_some_and(|planned_at| now < planned_at + PROMPT_DELAY_MAX);
     is_confirmable(run) || (run.status == RunStatus::Applying && prompts && is_early)

@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::formats::protocol::RunPhase;
 
 /// The space that a discarded step log takes beyond its length: enough for its heading and the note about the retry.
-pub const STEP_RESERVE_BYTES: i64 = 128;
+pub(crate) const STEP_RESERVE_BYTES: i64 = 128;
 
 const STX: u8 = 2;
 const ETX: u8 = 3;
@@ -92,7 +92,7 @@ pub fn window(parts: Vec<Part<'_>>, mut offset: usize, mut limit: usize) -> Vec<
 }
 
 /// Replaces the stream's markers in a tool's output, without changing its length.
-pub fn mask_markers(bytes: &mut [u8]) {
+pub(crate) fn mask_markers(bytes: &mut [u8]) {
     bytes.iter_mut().filter(|byte| matches!(**byte, STX | ETX)).for_each(|byte| *byte = b'?');
 }
 

@@ -18,7 +18,7 @@ pub use self::applying::releases;
 pub use self::applying::touched;
 pub(crate) use self::creation::checks::check_releasable;
 pub use self::creation::copies;
-pub use self::creation::copies::trigger_proven;
+pub(crate) use self::creation::copies::trigger_proven;
 pub(crate) use self::creation::{bases, batches, ordered, rehearsals, repairs, state_checks};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
@@ -31,13 +31,13 @@ pub use self::ending::{retention, start_waiting, sweeps};
 pub(crate) use self::planning::policy_facts;
 pub use self::planning::{chart_logins, module_credentials, scan_results};
 pub use self::queries::{
-    baselines, costs, downloads, find_branch, find_last_applied, find_workspace_of, find_workspace_of_task,
-    plans, search, steps, views,
+    baselines, costs, downloads, find_branch, find_workspace_of, plans, search, steps, views,
 };
 pub(crate) use self::queries::{find_all, find_stored, get_placement};
+pub(crate) use self::queries::{find_last_applied, find_workspace_of_task};
 pub use self::queries::{held, review, verdicts, watches};
 pub use self::records::access::operation_for;
-pub use self::records::access::permission_for;
+pub(crate) use self::records::access::permission_for;
 pub(crate) use self::records::plan_views::visit_changes;
 pub use self::records::reading::get;
 pub use self::records::{artifacts, comments, logs, steps, variables};

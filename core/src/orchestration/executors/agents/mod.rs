@@ -10,7 +10,8 @@ mod syncs;
 mod unsaved;
 
 pub use registration::{PoolCaller, register};
-pub use sweeps::{confirm_stopped, end_abandoned, purge, report_unserved};
+pub(crate) use sweeps::report_unserved;
+pub use sweeps::{confirm_stopped, end_abandoned, purge};
 pub use syncs::{AgentCaller, sync};
 
 use super::ExecutorError;

@@ -45,7 +45,7 @@ pub async fn purge(deps: &Deps) -> Result<u64, DbError> {
 }
 
 /// Logs each pool whose runs have had no agent for too long. The alarm in `infra/aws/alarms.tf` matches the field name.
-pub async fn report_unserved(deps: &Deps) -> Result<usize, DbError> {
+pub(crate) async fn report_unserved(deps: &Deps) -> Result<usize, DbError> {
     let loads = pools::loads(&deps.db.conn().await?).await?;
     for pool in loads.iter().filter(|pool| pool.unserved_seconds >= Some(UNSERVED_SECONDS_MAX)) {
         tracing::warn!(

@@ -137,7 +137,7 @@ fn too_many_races() -> StateError {
 }
 
 /// How many states of a unit are locked by people.
-pub async fn count_locks_of_people(query: &impl Query, unit: BusinessUnitId) -> Result<i64, DbError> {
+pub(crate) async fn count_locks_of_people(query: &impl Query, unit: BusinessUnitId) -> Result<i64, DbError> {
     store::count_locks_of_people(query, unit).await
 }
 

@@ -9,7 +9,7 @@ pub mod service;
 
 pub use crate::formats::aws::{is_region, view_region};
 pub use model::{AwsAccount, AwsAccountChange, AwsFields, AwsTest, NewAwsAccount};
-pub use rules::AwsSettings;
+pub(crate) use rules::AwsSettings;
 #[cfg(feature = "store")]
 pub(crate) use rules::is_profile_name;
 pub(crate) use rules::{BRANCH_TAG, LOGIN_MINUTES_TO_APPROVE, LOGIN_MINUTES_TO_BEGIN, branch_tag};

@@ -31,7 +31,7 @@ pub(crate) const LOGIN_MINUTES_TO_BEGIN: i64 = 20;
 
 /// Fields that passed every rule. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AwsSettings(AwsFields);
+pub(crate) struct AwsSettings(AwsFields);
 
 impl AwsSettings {
     /// Checks every field against the account's number, and that runs can get credentials at all.
@@ -92,7 +92,7 @@ impl AwsSettings {
     }
 
     /// The fields.
-    pub fn fields(&self) -> &AwsFields {
+    pub(crate) fn fields(&self) -> &AwsFields {
         &self.0
     }
 }

@@ -6,4 +6,4 @@ mod rules;
 pub mod service;
 
 pub use model::{AzureFields, AzureSubscription, AzureSubscriptionChange, AzureTest, NewAzureSubscription};
-pub use rules::AzureSettings;
+pub(crate) use rules::AzureSettings;

@@ -10,7 +10,7 @@ use crate::targets::workspaces::InvalidField;
 
 /// Fields that passed every rule, in their one spelling. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AzureSettings(AzureFields);
+pub(crate) struct AzureSettings(AzureFields);
 
 impl AzureSettings {
     /// Checks and normalises every field.
@@ -36,7 +36,7 @@ impl AzureSettings {
     }
 
     /// The fields.
-    pub fn fields(&self) -> &AzureFields {
+    pub(crate) fn fields(&self) -> &AzureFields {
         &self.0
     }
 }

@@ -161,12 +161,12 @@ impl Kubeconfig {
     }
 
     /// Reads what was kept.
-    pub fn from_kept(json: &str) -> Option<Self> {
+    pub(crate) fn from_kept(json: &str) -> Option<Self> {
         serde_json::from_str(json).ok().map(Self)
     }
 
     /// What a tool reads: JSON, which is YAML.
-    pub fn to_json(&self) -> String {
+    pub(crate) fn to_json(&self) -> String {
         serde_json::to_string(&self.0).expect("plain strings are JSON")
     }
 
@@ -192,7 +192,7 @@ impl Kubeconfig {
     }
 
     /// The name of the EKS cluster, if a plugin of AWS would only ask for its token.
-    pub fn eks_cluster_name(&self) -> Option<&str> {
+    pub(crate) fn eks_cluster_name(&self) -> Option<&str> {
         self.0.users.first().and_then(|one| one.user.exec.as_ref()).and_then(ExecPlugin::eks_cluster_name)
     }
 
@@ -248,7 +248,7 @@ impl Kubeconfig {
     }
 
     /// Refuses what was kept, if today's settings do not allow it.
-    pub fn check_again(&self, allow_insecure_tls: bool) -> Result<(), InvalidField> {
+    pub(crate) fn check_again(&self, allow_insecure_tls: bool) -> Result<(), InvalidField> {
         self.0.check(allow_insecure_tls, 0, 0)
     }
 }

@@ -16,4 +16,4 @@ mod tests;
 #[cfg(feature = "store")]
 pub use kubeconfig::Kubeconfig;
 pub use model::{Cluster, ClusterChange, ClusterFields, ClusterTest, NewCluster};
-pub use rules::ClusterSettings;
+pub(crate) use rules::ClusterSettings;

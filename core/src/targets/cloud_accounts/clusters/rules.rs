@@ -8,7 +8,7 @@ const NAMESPACE_CHARS_MAX: usize = 63;
 
 /// Fields that passed every rule. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterSettings(ClusterFields);
+pub(crate) struct ClusterSettings(ClusterFields);
 
 impl ClusterSettings {
     /// Checks every field. Whether the account is registered is for the database to say.
@@ -29,7 +29,7 @@ impl ClusterSettings {
     }
 
     /// The fields.
-    pub fn fields(&self) -> &ClusterFields {
+    pub(crate) fn fields(&self) -> &ClusterFields {
         &self.0
     }
 }

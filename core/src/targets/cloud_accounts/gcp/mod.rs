@@ -11,5 +11,5 @@ mod service_account;
 #[cfg(feature = "store")]
 pub(super) use assertion::assertion;
 pub use model::{GcpFields, GcpProject, GcpProjectChange, GcpTest, NewGcpProject};
-pub use rules::GcpSettings;
+pub(crate) use rules::GcpSettings;
 pub use service_account::ServiceAccount;

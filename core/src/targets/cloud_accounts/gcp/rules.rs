@@ -10,7 +10,7 @@ const PREFIX_BYTES_MAX: usize = 255;
 
 /// Fields that passed every rule. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GcpSettings(GcpFields);
+pub(crate) struct GcpSettings(GcpFields);
 
 impl GcpSettings {
     /// Checks every field.
@@ -45,7 +45,7 @@ impl GcpSettings {
     }
 
     /// The fields.
-    pub fn fields(&self) -> &GcpFields {
+    pub(crate) fn fields(&self) -> &GcpFields {
         &self.0
     }
 }

@@ -110,7 +110,7 @@ impl ServiceAccount {
     }
 
     /// As Google's libraries read it, on one line.
-    pub fn to_json(&self) -> String {
+    pub(crate) fn to_json(&self) -> String {
         serde_json::to_string(self).expect("plain strings are JSON")
     }
 }

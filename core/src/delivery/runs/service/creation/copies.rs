@@ -16,7 +16,7 @@ use crate::platform::grants::{self, Operation};
 
 /// Asks for a run that takes a change to another workspace: at the commit of the run that proved it, or else at the newest
 /// one of its branch.
-pub async fn trigger_proven(
+pub(crate) async fn trigger_proven(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,

@@ -100,7 +100,11 @@ pub(crate) async fn trigger_drift_check(
 }
 
 /// Whether a run has not ended. One that is gone has.
-pub async fn is_under_way(query: &impl Query, unit: BusinessUnitId, id: RunId) -> Result<bool, DbError> {
+pub(crate) async fn is_under_way(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    id: RunId,
+) -> Result<bool, DbError> {
     let run = store::find(query, Some(unit), id).await?;
     Ok(run.is_some_and(|run| run.run.completed_at.is_none()))
 }

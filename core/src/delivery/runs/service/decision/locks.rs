@@ -13,7 +13,7 @@ use crate::platform::tasks;
 use crate::targets::workspaces;
 
 /// The workspace was locked: its run waits again if it has not begun. The caller has locked the workspace.
-pub async fn put_back(tx: &Tx<'_>, id: RunId) -> Result<(), RunError> {
+pub(crate) async fn put_back(tx: &Tx<'_>, id: RunId) -> Result<(), RunError> {
     let Some(run) = store::lock(tx, None, id).await? else { return Ok(()) };
     // A drift repair keeps its workspace: another apply would make its commit outdated. The lock still prevents its apply.
     if run.run.status != RunStatus::Pending || run.run.source() == Source::DriftRepair {

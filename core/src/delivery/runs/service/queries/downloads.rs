@@ -17,7 +17,7 @@ use crate::platform::grants::Operation;
 
 /// Longest log that is answered as it is, in bytes. The answer of a function has room for six megabytes, and a byte of
 /// a log may take six in it.
-pub const LIVE_LOG_BYTES_MAX: i64 = 768 << 10;
+pub(crate) const LIVE_LOG_BYTES_MAX: i64 = 768 << 10;
 
 /// Where the bytes are.
 #[derive(Debug)]
@@ -87,7 +87,7 @@ pub async fn artifact_key(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind)
 }
 
 /// Where the plan of a unit's run lies without its secrets; `None` if there is none.
-pub async fn find_redacted_plan(
+pub(crate) async fn find_redacted_plan(
     query: &impl Query,
     unit: BusinessUnitId,
     id: RunId,

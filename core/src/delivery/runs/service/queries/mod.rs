@@ -56,12 +56,15 @@ pub(crate) async fn find_stored(query: &impl Query, id: RunId) -> Result<Option<
 }
 
 /// The newest run that brought a workspace to a commit as a whole.
-pub async fn find_last_applied(query: &impl Query, workspace: WorkspaceId) -> Result<Option<Run>, DbError> {
+pub(crate) async fn find_last_applied(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<Run>, DbError> {
     Ok(store::find_last_applied(query, workspace).await?.map(|found| found.run))
 }
 
 /// The same for a task that may be about no run.
-pub async fn find_workspace_of_task(
+pub(crate) async fn find_workspace_of_task(
     query: &impl Query,
     unit: BusinessUnitId,
     run: Option<RunId>,

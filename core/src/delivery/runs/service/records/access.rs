@@ -30,6 +30,6 @@ pub(crate) async fn get(
 }
 
 /// What triggering a run of the command takes, and cancelling one.
-pub fn permission_for(command: RunCommand) -> Permission {
+pub(crate) fn permission_for(command: RunCommand) -> Permission {
     operation_for(command).permission()
 }

@@ -39,7 +39,7 @@ pub(crate) fn step_phase(phase: RunPhase) -> StepPhase {
 }
 
 /// Locks a run and its workspace, in this order: before its task is locked.
-pub async fn lock_subject(tx: &Tx<'_>, id: RunId) -> Result<(), DbError> {
+pub(crate) async fn lock_subject(tx: &Tx<'_>, id: RunId) -> Result<(), DbError> {
     if let Some(peek) = store::find(tx, None, id).await? {
         workspaces::service::lock(tx, Scope::All, peek.run.workspace_id).await?;
         store::lock(tx, None, id).await?;

@@ -194,7 +194,7 @@ fn end_of_last_character(bytes: &[u8]) -> usize {
 }
 
 /// Moves logs of ended runs into the object store and drops their chunks. Returns how many were moved.
-pub async fn compact(deps: &Deps, batch: i64) -> Result<usize, RunError> {
+pub(crate) async fn compact(deps: &Deps, batch: i64) -> Result<usize, RunError> {
     let ended = store::logs::ended(&deps.db.conn().await?, sweep_failures::limit(batch)).await?;
     let mut moved = 0;
     for log in &ended {
