@@ -1,7 +1,6 @@
 //! `POST /policies/test`: what policies read, and what is stored of a submitted plan.
 
 use http::StatusCode;
-use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::{self, FailedAttempt};
 use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::world::WorkspaceFixture;
