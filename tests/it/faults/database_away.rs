@@ -8,8 +8,8 @@ use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
 use plumbline_test_support::faults::stage::{NoShortTasks, PATIENCE, RunFaultFixture};
 use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::cluster::PrivateCluster;
 
-use super::cluster::PrivateCluster;
 use super::points::SLOW_STATE_READ;
 
 const POLL: Duration = Duration::from_millis(100);

@@ -5,7 +5,6 @@
 //! of the run with the table of `tests/it/faults/README.md`, which is [`points::POINTS`].
 
 mod agents;
-mod cluster;
 mod database_away;
 mod document;
 mod emulator;

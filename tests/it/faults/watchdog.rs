@@ -17,9 +17,8 @@ use plumbline_test_support::faults::worker_program::runtime_api;
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::ports::reserved_port;
 use plumbline_test_support::receiver::{Receiver, Reply};
+use plumbline_test_support::store::cluster::PrivateCluster;
 use tokio::net::TcpListener;
-
-use super::cluster::PrivateCluster;
 
 const WEBHOOK_URL: &str = "PLUMBLINE_WATCHDOG_SLACK_WEBHOOK_URL";
 const SECRET: &str = "secret-webhook-path";

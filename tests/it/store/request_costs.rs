@@ -1,8 +1,13 @@
 //! The statements and buffers of the ten most used requests. Unlike times, they are the same on every machine.
 
 use plumbline_core::delivery::evidence;
+use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::limits::Limits;
 use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::plane::databases::POOL_SIZE;
+use plumbline_test_support::store::cluster::PrivateCluster;
 use plumbline_test_support::world::WorkspaceFixture;
 use plumbline_tests::wire::Wire;
 use serde_json::json;
@@ -50,7 +55,15 @@ async fn buffers(world: &WorkspaceFixture) -> i64 {
 
 #[tokio::test]
 async fn the_most_used_requests_keep_their_budgets_in_a_young_database() {
-    let mut world = WorkspaceFixture::new().await;
+    // The shared server reuses databases, whose idle sessions report their buffers up to ten seconds late. Its asynchronous
+    // commits and the transactions of other tests also keep VACUUM from marking pages as visible, which the planner considers.
+    let cluster = PrivateCluster::start().await;
+    let limits = Limits { bcrypt_cost: 4, scan_mode: GateMode::Off, ..Limits::default() };
+    let mut world =
+        WorkspaceFixture::on(TestPlane::start_on(&cluster.url(), limits, POOL_SIZE, PgMode::Direct).await)
+            .await;
+    world.run_sql("ALTER SYSTEM SET autovacuum = off").await;
+    world.run_sql("SELECT pg_reload_conf()").await;
     let run = world.trigger("plan").await;
     FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
     let wire = Wire::before(&world.plane.database_url).await.unwrap();

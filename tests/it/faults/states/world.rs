@@ -11,6 +11,7 @@ use plumbline_core::platform::db::PgMode;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::secrets::Domain;
 use plumbline_test_support::plane::{TestPlane, cluster_url};
+use plumbline_test_support::store::cluster::PrivateCluster;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -22,7 +23,6 @@ use super::platform::Platform;
 use super::program::Program;
 use super::script::{Delivery, Step};
 use super::servers::{Draft, Reply, Server, cut};
-use crate::faults::cluster::PrivateCluster;
 
 /// After this a client gives up waiting.
 const PATIENCE: Duration = Duration::from_secs(20);

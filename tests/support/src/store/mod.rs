@@ -1,6 +1,7 @@
 //! Databases, object stores and state clients.
 
 pub mod audit;
+pub mod cluster;
 pub mod deployment;
 pub mod fake_kms;
 pub mod hooked_store;

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_emulator::postgres::{Cluster, Settings};
-use plumbline_test_support::emulator::program::scratch;
+
+use crate::emulator::program::scratch;
 
 /// Ends with the test.
 pub struct PrivateCluster {
@@ -22,7 +23,7 @@ impl PrivateCluster {
             directory: scratch.path().join("cluster"),
             cache: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../.cache/postgres"),
             log: scratch.path().join("postgres.log"),
-            port: plumbline_test_support::ports::reserved_port(),
+            port: crate::ports::reserved_port(),
             password: uuid::Uuid::now_v7().simple().to_string(),
             // Committed is committed, also after an immediate stop.
             fsync: true,
