@@ -167,7 +167,7 @@ impl World<'_> {
         record.destroy_plans.extend(is_destroy.then_some(pull));
         stack.plans.insert(bundle.run_id.0, plan.clone());
         begin_plan(session, bundle.source.commit.as_ref()).await?;
-        let mut report = Report::new(session, Workspace::default(), plan, &Json::Null);
+        let mut report = Report::new(session, Workspace::default(), plan);
         report.upload(session).await?;
         report.finish(session).await
     }
