@@ -12,9 +12,7 @@ pub(super) fn workspace(body: &Value) -> anyhow::Result<()> {
 
 /// One of the fields of an existing workspace.
 pub(super) fn setting(fields: &Value, name: &str) -> anyhow::Result<()> {
-    // The argument parser has checked `uploads`.
-    let fields = fields.as_object().into_iter().flatten().filter(|(name, _)| *name != "uploads");
-    match workspace(&fields.map(|(name, value)| (name.clone(), value.clone())).collect()) {
+    match workspace(fields) {
         Err(error) if error.downcast_ref::<InvalidField>().is_some_and(|it| it.field != name) => Ok(()),
         result => result,
     }
