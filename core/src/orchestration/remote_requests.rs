@@ -1,7 +1,7 @@
 //! Requests of the HCP Terraform API that lack part of their caller: an upload has no credentials, and a path with an ID
 //! names no business unit.
 
-pub(crate) use super::store::find_unit;
+pub use super::store::find_unit;
 use crate::Deps;
 use crate::delivery::runs::remote::RemoteRequest;
 use crate::delivery::runs::{self, RunError, RunOptions};

@@ -70,7 +70,7 @@ const UNIT_OF: &str = "
         LIMIT 1)";
 
 /// The slug of the business unit that has an object with this ID. It does not authorize.
-pub(crate) async fn find_unit(query: &impl Query, id: Uuid) -> Result<Option<String>, DbError> {
+pub async fn find_unit(query: &impl Query, id: Uuid) -> Result<Option<String>, DbError> {
     Ok(query.query_opt(UNIT_OF, &[&id]).await?.map(|row| row.get(0)))
 }
 

@@ -26,6 +26,5 @@ mod table;
 mod target;
 mod tls;
 
-pub(crate) use requests::REQUESTS_MAX;
 pub use requests::RequestRecord;
 pub use server::{Options, READY_AFTER, Server};

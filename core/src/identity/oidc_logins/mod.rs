@@ -31,5 +31,4 @@ pub use crate::platform::config::{Granted, MappingError, RoleMapping};
 pub use claims::find_claim;
 pub use claims::{ClaimsError, Identity, VERIFICATION_CLAIMS};
 pub use error::{OidcError, Refusal};
-pub(crate) use rules::CLI_PORT_MIN;
 pub use rules::{COOKIE_AGE, Cli, CliError, is_over};

@@ -29,7 +29,6 @@ mod tokens;
 mod tunables;
 
 pub use error::SessionError;
-pub(crate) use model::Claims;
 pub use model::{Bearer, NamedUnit, Origin, Place, SessionView, Standing, TokenPair};
 pub use rules::Requested;
 pub(crate) use rules::resolve_scope;

@@ -35,4 +35,4 @@ pub use model::{
     Invite, Me, MembershipView, NewMembership, NewUser, Password, UserChange, UserFilter, UserView,
 };
 pub use rules::PasswordFault;
-pub(crate) use rules::{check_password, normal_email};
+pub(crate) use rules::normal_email;

@@ -13,7 +13,7 @@ use crate::formats::ids::{ExecutorId, RunId, TaskId};
 use crate::formats::protocol::{CancelMode, HeartbeatAnswer};
 use crate::orchestration::dispatch;
 pub use crate::platform::attempts::ExecutorCaller;
-pub(crate) use crate::platform::attempts::{is_to_stop, request_stop, still_holds};
+pub(crate) use crate::platform::attempts::request_stop;
 use crate::platform::db;
 use crate::platform::db::Tx;
 use crate::platform::ports::{LaunchError, LaunchRequest};
@@ -170,15 +170,6 @@ pub async fn mark_stopped(tx: &Tx<'_>, id: ExecutorId, reason: &str) -> Result<b
     let stopped = store::stop(tx, id, reason).await?;
     tfstates::service::free_lock_of_stopped(tx, id).await?;
     Ok(stopped)
-}
-
-/// The executor of an attempt, if one was prepared.
-pub(crate) async fn find_of_attempt(
-    query: &impl db::Query,
-    task: TaskId,
-    lease_token: i64,
-) -> Result<Option<ExecutorId>, db::DbError> {
-    store::find_of_attempt(query, task, lease_token).await
 }
 
 /// A secret that follows from the installation's executor key and the given parts.

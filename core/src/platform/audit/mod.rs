@@ -38,8 +38,8 @@ mod tests;
 mod verification;
 mod views;
 
+pub(crate) use checkpoint_walk::CheckpointFault;
 pub use checkpoint_walk::Signed;
-pub(crate) use checkpoint_walk::{CheckpointFault, CheckpointLink, CheckpointWalk};
 pub use error::AuditError;
 #[cfg(feature = "signatures")]
 pub use export_walk::{EXPORT_FORMAT, ExportError, ExportLine, ExportWalk};
@@ -47,7 +47,6 @@ pub use export_walk::{EXPORT_FORMAT, ExportError, ExportLine, ExportWalk};
 pub use keys::{PublicKey, PublicKeyError};
 pub use model::{Action, ChainId, Cursor, Entry, Filter};
 pub(crate) use rules::canonical_json;
-pub(crate) use rules::link_hash;
 pub use rules::{ChainWalk, Draft, Fault, Fields, Link};
 #[cfg(feature = "store")]
 pub use signing::LocalSigner;

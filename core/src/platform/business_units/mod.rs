@@ -14,4 +14,4 @@ mod store;
 
 pub use error::BusinessUnitError;
 pub use model::{BusinessUnitChange, BusinessUnitFreeze, BusinessUnitView, NewBusinessUnit};
-pub(crate) use rules::{check_name, check_slug};
+pub(crate) use rules::check_slug;

@@ -51,7 +51,7 @@ pub use model::{
     TaskError, TaskStatus, TaskView,
 };
 pub use rules::{AttemptExecutor, NOT_BEGUN_DELAY, Silent, UNSTARTED_MAX, Verdict, attempts_max};
-pub(crate) use rules::{after_failure, backoff, on_silence};
+pub(crate) use rules::{backoff, on_silence};
 #[cfg(feature = "store")]
 pub use store::TaskFilter;
 #[cfg(feature = "store")]

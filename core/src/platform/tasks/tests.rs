@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::rules::after_failure;
 use super::*;
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -44,7 +44,7 @@ pub use model::{
 pub(crate) use placeholders::{Placeholders, secret_names};
 #[cfg(feature = "store")]
 pub use plan::{CatalogPlan, InstanceEffect, InstanceGroup};
-pub(crate) use rules::{compare, placed};
+pub(crate) use rules::placed;
 pub use rules::{parse, targets};
 #[cfg(feature = "store")]
 pub(crate) use {

@@ -124,7 +124,6 @@ pub use model::{
 #[cfg(feature = "store")]
 pub(crate) use rules::namespace;
 pub use rules::release_name;
-pub(crate) use rules::{lifetime, way_to_deleting};
 pub use views::{
     ForceMode, InstanceAction, InstanceAttention, InstanceChange, InstanceFilter, InstanceOverview,
     NamedDetail, NamedInstance, NewInstance, NewInstancePreview, SecretDelivery,

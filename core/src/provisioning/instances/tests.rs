@@ -1,5 +1,5 @@
-use super::rules::way_to_deleting;
-use super::{InstanceStatus, lifetime, release_name};
+use super::rules::{lifetime, way_to_deleting};
+use super::{InstanceStatus, release_name};
 use crate::formats::ids::InstanceId;
 use crate::provisioning::catalog::Lifetime;
 

@@ -43,7 +43,7 @@ pub use model::{
     StateVersionView, StateWrites,
 };
 pub use pins_view::{ExternalStateView, UnacceptedBackend};
+pub(crate) use rules::judge_write;
 pub use rules::{HeldBy, Lock, QuarantineReason, RefuseReason, Verdict, Write, WriteFence};
-pub(crate) use rules::{judge_content, judge_write};
 #[cfg(feature = "store")]
 pub(crate) use store::external;

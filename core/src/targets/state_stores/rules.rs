@@ -17,7 +17,6 @@ pub enum Offer<T> {
 
 /// What the clouds have to offer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "one for each cloud")]
 pub(crate) struct Offers<T> {
     pub s3: Offer<T>,
     pub azureblob: Offer<T>,

@@ -46,4 +46,4 @@ pub use rules::check_room;
 #[cfg(feature = "store")]
 pub(crate) use rules::check_secrecy;
 pub use rules::{InvalidVariable, Merged, masked_tail, merge, size_of};
-pub(crate) use rules::{check_total, check_value, merge_categories};
+pub(crate) use rules::{check_total, merge_categories};

@@ -37,7 +37,6 @@ pub(crate) use self::queries::{find_all, find_stored, get_placement};
 pub(crate) use self::queries::{find_last_applied, find_workspace_of_task};
 pub use self::queries::{held, review, verdicts, watches};
 pub use self::records::access::operation_for;
-pub(crate) use self::records::access::permission_for;
 pub(crate) use self::records::plan_views::visit_changes;
 pub use self::records::reading::get;
 pub use self::records::{artifacts, comments, logs, steps, variables};
