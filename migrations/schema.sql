@@ -1,35 +1,5 @@
 -- A fresh database after all migrations. Written by `make schema`; a test compares it. Not for running.
 
-CREATE OR REPLACE FUNCTION public.add_missing_steps()
- RETURNS trigger
- LANGUAGE plpgsql
- SET search_path TO 'public', 'pg_temp'
- SET enable_seqscan TO 'off'
- SET jit TO 'off'
-AS $function$
-DECLARE
-    names text[];
-    approval integer;
-BEGIN
-    IF EXISTS (SELECT FROM run_steps WHERE run_id = NEW.id) THEN
-        RETURN NULL;
-    END IF;
-    SELECT '{Git Clone, Load Configuration, Set Version, Before Plan}'::text[] || CASE kind
-        WHEN 'helm' THEN '{Helm Dependency Build, Helm Lint, Helm Diff, After Plan, Checkov Scan, Policy Check,
-                           Awaiting Approval, Prepare Apply, Before Apply, Helm Upgrade, After Apply, Helm Status}'::text[]
-        ELSE '{Checkov Scan, Terraform Init, Terraform Plan, Derive Plan, After Plan, Policy Check, Cost Estimation,
-               Awaiting Approval, Prepare Apply, Before Apply, Terraform Apply, After Apply, Terraform Output}'::text[] END
-    INTO names FROM workspaces WHERE id = NEW.workspace_id;
-    approval := array_position(names, 'Awaiting Approval');
-    INSERT INTO run_steps (business_unit_id, run_id, position, phase, name)
-    SELECT NEW.business_unit_id, NEW.id, step.n,
-           CASE WHEN step.n < approval THEN 'plan' WHEN step.n = approval THEN 'approval' ELSE 'apply' END, step.name
-    FROM unnest(names) WITH ORDINALITY AS step (name, n)
-    WHERE step.n < approval OR NEW.command IN ('apply', 'destroy');
-    RETURN NULL;
-END $function$
-;
-
 CREATE OR REPLACE FUNCTION public.applies_of(workspace uuid)
  RETURNS TABLE(run_id uuid, begun_at timestamp with time zone, completed_at timestamp with time zone, is_whole boolean, deviation text)
  LANGUAGE sql
@@ -847,23 +817,6 @@ AS $function$
 $function$
 ;
 
-CREATE OR REPLACE FUNCTION public.revoke_agent_tickets()
- RETURNS trigger
- LANGUAGE plpgsql
- SECURITY DEFINER
- SET search_path TO 'public', 'pg_temp'
-AS $function$
-BEGIN
-    -- A sync holds this lock while it claims, so the next statement sees its tickets.
-    PERFORM FROM agent_pools WHERE id = NEW.pool_id FOR NO KEY UPDATE;
-    UPDATE tickets SET voided_at = plumbline_now()
-    WHERE traded_at IS NULL AND voided_at IS NULL AND executor_id = ANY (ARRAY(
-        SELECT x.id FROM agents a JOIN executors x ON x.agent_id = a.id AND x.status <> 'stopped'
-        WHERE a.pool_id = NEW.pool_id AND a.token_id = NEW.id));
-    RETURN NULL;
-END $function$
-;
-
 CREATE OR REPLACE FUNCTION public.route_to_pool()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -1000,7 +953,7 @@ CREATE TABLE agent_pools (
     git_credentials text[] DEFAULT '{}'::text[] NOT NULL,
     platform jsonb,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
-    overtakes integer DEFAULT 0 NOT NULL,
+    overtake_count integer DEFAULT 0 NOT NULL,
     claimed_at timestamp with time zone,
     claimed_by text,
     CONSTRAINT agent_pools_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
@@ -1196,9 +1149,8 @@ CREATE TABLE auto_apply_rules (
     waivers text[] DEFAULT '{}'::text[] NOT NULL,
     time_window jsonb,
     other_hours jsonb DEFAULT '[]'::jsonb NOT NULL,
-    window_max_changes integer,
     CONSTRAINT auto_apply_rules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
-    CONSTRAINT auto_apply_rules_max_changes_check CHECK (((max_changes >= 0) OR ((max_changes = '-1'::integer) AND (time_window IS NOT NULL)))) NOT VALID,
+    CONSTRAINT auto_apply_rules_max_changes_check CHECK ((max_changes >= 0)) NOT VALID,
     CONSTRAINT auto_apply_rules_max_cost_increase_check CHECK ((max_cost_increase >= 0)),
     CONSTRAINT auto_apply_rules_name UNIQUE (business_unit_id, name),
     CONSTRAINT auto_apply_rules_pkey PRIMARY KEY (id)
@@ -2572,7 +2524,7 @@ CREATE TABLE queue_units (
     running integer DEFAULT 0 NOT NULL,
     last_served_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     held_kinds text[] DEFAULT '{}'::text[] NOT NULL,
-    overtakes integer DEFAULT 0 NOT NULL,
+    overtake_count integer DEFAULT 0 NOT NULL,
     was_served_early boolean DEFAULT false NOT NULL,
     CONSTRAINT queue_units_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT queue_units_class_check CHECK ((class = ANY ('{executor,short,agent}'::text[]))) NOT VALID,
@@ -2967,7 +2919,7 @@ CREATE TABLE schedules (
     grantee_id uuid,
     updated_by uuid,
     command_set_by uuid,
-    approved_command text,
+    auto_approve boolean DEFAULT false NOT NULL,
     CONSTRAINT schedules_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT schedules_last CHECK (((last_due_at IS NOT NULL) OR ((last_refusal IS NULL) AND (last_run_id IS NULL)))),
     CONSTRAINT schedules_name UNIQUE (workspace_id, name),
@@ -3306,6 +3258,7 @@ CASE
     ELSE '{agent}'::text[]
 END))) NOT VALID,
     CONSTRAINT tasks_lease_phase_check CHECK ((lease_phase = ANY (ARRAY['launching'::text, 'live'::text, 'unresponsive'::text]))),
+    CONSTRAINT tasks_no_kind_marker CHECK (((kind <> ALL ('{repository_discover,workspace_branches,approval_carry_over,infracost_test,inventory_keyless_scan}'::text[])) OR (NOT (payload ?| '{read,auto_approve,aws_prices,self_test}'::text[])))) NOT VALID,
     CONSTRAINT tasks_pkey PRIMARY KEY (id),
     CONSTRAINT tasks_running_has_lease CHECK (((status = 'running'::text) = (lease_expires_at IS NOT NULL))),
     CONSTRAINT tasks_status_check CHECK ((status = ANY (ARRAY['queued'::text, 'running'::text])))
@@ -4096,8 +4049,6 @@ CREATE TRIGGER gate_baseline_entries_evidence AFTER INSERT OR DELETE OR UPDATE O
 
 CREATE TRIGGER release_objects AFTER DELETE ON public.module_archives FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
 
-CREATE TRIGGER pool_tokens_revoke_tickets AFTER UPDATE OF revoked_at ON public.pool_tokens FOR EACH ROW WHEN ((new.revoked_at IS NOT NULL)) EXECUTE FUNCTION revoke_agent_tickets();
-
 CREATE TRIGGER quarantined_states_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, resolved_at ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER quarantined_states_not_proposed BEFORE INSERT ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
@@ -4133,8 +4084,6 @@ CREATE TRIGGER runs_evidence_status AFTER UPDATE OF waiting, hold_reason, window
 CREATE TRIGGER runs_keep_agent_name BEFORE UPDATE OF status ON public.runs FOR EACH ROW WHEN ((new.pool_id IS NOT NULL)) EXECUTE FUNCTION keep_agent_name();
 
 CREATE TRIGGER runs_kind AFTER INSERT OR UPDATE OF status, command, trigger_source, workspace_id ON public.runs FOR EACH ROW EXECUTE FUNCTION record_run_kind();
-
-CREATE TRIGGER runs_missing_steps AFTER UPDATE OF status ON public.runs FOR EACH ROW WHEN (((old.status = 'pending'::text) AND (new.status = 'running'::text))) EXECUTE FUNCTION add_missing_steps();
 
 CREATE TRIGGER runs_not_proposed BEFORE INSERT ON public.runs FOR EACH ROW WHEN (((new.trigger_source <> 'push'::text) AND ((new.command <> 'plan'::text) OR (new.pull_request_id IS NULL)))) EXECUTE FUNCTION refuse_if_proposed();
 

@@ -170,7 +170,7 @@ async fn every_route_leaves_what_the_table_says_and_what_is_refused_leaves_nothi
         let request = match documented.next() {
             Some(route) => request_of_people(&stage, &route, &outsider).await,
             None if path.starts_with("/executor/") => {
-                let request = machines::executor_request(&stage, &method, &path).await;
+                let request = Box::pin(machines::executor_request(&stage, &method, &path)).await;
                 if path != "/executor/v1/trade" {
                     refused(&stage, &request, "nonsense").await;
                     refused(&stage, &request, &stage.admin.token).await;

@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
 
-use super::{InputLayers, Placeholders, Resolver, apply_patch, compare, parse, targets};
+use super::rules::compare;
+use super::{InputLayers, Placeholders, Resolver, apply_patch, parse, targets};
 use crate::formats::text_files::decode;
 
 const GOOD: &str = "

@@ -1,5 +1,6 @@
 //! What wins, and what a value may be.
 
+use super::rules::check_value;
 use super::*;
 use crate::formats::ids::VariableSetId;
 
