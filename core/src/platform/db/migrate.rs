@@ -202,6 +202,8 @@ migrations! {
     1229 "state_names";
     1230 "aws_prices";
     1231 "rehearsals";
+    1232 "agent_protocols";
+    1233 "executor_capabilities";
     1240 "overtake_counts";
     1241 "task_kinds";
     1242 "use_case_triggers";
