@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_formats::protocol::state_checks::{EMPTY_SUFFIX, Located, Probe, StateReport};
+use plumbline_formats::protocol::state_checks::{Located, Probe, StateReport};
 
 use super::buckets::Bucket;
 use crate::error::StepError;
@@ -54,7 +54,7 @@ impl Sampler {
                 self.empty.insert(location);
             } else if let Some(names) = external::root_names(&state) {
                 if names.is_empty() && external::is_empty(&state) {
-                    report.samples.insert(format!("{location}{EMPTY_SUFFIX}"), BTreeSet::new());
+                    report.destroyed.insert(location.clone());
                 }
                 report.samples.insert(location, names.into_iter().take(NAMES_MAX).collect());
             }

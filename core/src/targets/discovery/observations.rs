@@ -11,9 +11,7 @@ use super::rules::{Survey, key};
 use super::tree::Tree;
 use super::var_files::Deployment;
 use super::{Candidate, CheckedState, DeclaredBackend, StatePresence, places, resources};
-use crate::formats::protocol::state_checks::{
-    DEFAULT_WORKSPACE, EMPTY_SUFFIX, Located, Probe, StateCheck, StateReport,
-};
+use crate::formats::protocol::state_checks::{DEFAULT_WORKSPACE, Located, Probe, StateCheck, StateReport};
 use crate::formats::states::locations::can_keep;
 use crate::formats::terragrunt::GeneratedStack;
 use crate::formats::workspaces::backends::StateMode;
@@ -40,6 +38,7 @@ pub(super) struct Observed {
     pub(super) objects: BTreeMap<String, BTreeSet<String>>,
     pub(super) searched: BTreeSet<String>,
     pub(super) samples: BTreeMap<String, BTreeSet<String>>,
+    destroyed: BTreeSet<String>,
     pub(super) stacks: BTreeMap<String, Result<GeneratedStack, String>>,
 }
 
@@ -62,6 +61,7 @@ impl Observed {
         }
         self.searched.extend(report.searched);
         self.samples.extend(report.samples);
+        self.destroyed.extend(report.destroyed);
         self.stacks.extend(report.stacks);
     }
 
@@ -185,8 +185,7 @@ impl Observed {
             owner.map(|name| format!("the workspace {name} has this state")),
             sample.filter(|sample| resources::has_none(survey, tree, path, sample)).map(|_| FOREIGN.into()),
         ];
-        let is_destroyed = self.samples.contains_key(&format!("{location}{EMPTY_SUFFIX}"))
-            && resources::may_declare(survey, tree, path);
+        let is_destroyed = self.destroyed.contains(&location) && resources::may_declare(survey, tree, path);
         let (status, reason) = match doubts.into_iter().flatten().next() {
             Some(doubt) => (StatePresence::Unchecked, Some(doubt)),
             None if !exists => (StatePresence::Absent, None),

@@ -40,14 +40,13 @@ pub struct StateReport {
     pub objects: BTreeMap<String, BTreeSet<String>>,
     /// The buckets that were searched for the backends without one.
     pub searched: BTreeSet<String>,
-    /// For the states that were read, by URL: some resources and module calls of their root modules. A state without
-    /// resources and outputs has a second entry, whose key ends in [`EMPTY_SUFFIX`], because older servers refuse new fields.
+    /// For the states that were read, by URL: some resources and module calls of their root modules.
     pub samples: BTreeMap<String, BTreeSet<String>>,
+    /// The URLs of the states without resources and outputs.
+    #[serde(default)]
+    pub destroyed: BTreeSet<String>,
     pub stacks: BTreeMap<String, Result<GeneratedStack, String>>,
 }
-
-/// See [`StateReport::samples`].
-pub const EMPTY_SUFFIX: &str = "#empty";
 
 /// Where a backend keeps its states.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
