@@ -18,7 +18,7 @@ use utoipa::ToSchema as _;
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn, PathItem};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{
-    Components, Content, InfoBuilder, ObjectBuilder, OpenApi, OpenApiBuilder, Ref, RefOr, Response,
+    Array, Components, Content, InfoBuilder, ObjectBuilder, OpenApi, OpenApiBuilder, Ref, RefOr, Response,
     ResponseBuilder, Schema, Type,
 };
 use utoipa_axum::router::OpenApiRouter;
@@ -95,8 +95,9 @@ fn complete(document: &mut OpenApi) {
         .extend(TaskResults::openapi().components.into_iter().flat_map(|results| results.schemas));
     // Generated clients also know these schemas by a second name.
     let details = ["Candidate", "ImportedWorkspace"].map(|name| (format!("{name}Detail"), name));
-    let results = [("Discovered".into(), "DiscoveryOutcome"), ("ImportResult".into(), "ImportOutcome")];
-    for (alias, name) in details.into_iter().chain(results) {
+    let others =
+        [("Discovered", "DiscoveryOutcome"), ("ImportResult", "ImportOutcome"), ("TaskRecord", "TaskView")];
+    for (alias, name) in details.into_iter().chain(others.map(|(alias, name)| (alias.into(), name))) {
         components.schemas.insert(alias, Ref::from_schema_name(name).into());
     }
     components
@@ -139,6 +140,13 @@ fn require_fields(components: &mut Components, name: &str, part: RefOr<Schema>, 
     part.properties.retain(|field, _| fields.contains(&field.as_str()));
     (part.required, part.description) = (part.properties.keys().cloned().collect(), None);
     schema.items.push(RefOr::T(Schema::Object(part)));
+    // A page has its own copy of the schema.
+    let items = Array::new(Schema::AllOf(schema.clone()));
+    if let Some(RefOr::T(Schema::Object(page))) = components.schemas.get_mut(&format!("Page_{name}"))
+        && let Some(RefOr::T(Schema::Array(listed))) = page.properties.get_mut("items")
+    {
+        listed.items = items.items;
+    }
 }
 
 /// Adds optional fields to a schema without changing its name, which generated clients know.
