@@ -89,7 +89,11 @@ fn an_entry_of_extra_args_is_one_argument_unless_it_was_written_for_a_shell() {
         (&["-var", "a=$WORKSPACE"], "prod", false),
     ];
     for (entries, value, has_note) in cases {
-        let found = plan(&serde_json::json!([{ "plan": { "extra_args": entries } }]).to_string());
+        let steps = serde_json::json!([{ "plan": { "extra_args": entries } }]);
+        let config = parse(&format!(
+            "version: 3\nprojects: [{{dir: app, workspace: prod, workflow: w}}]\nworkflows: {{w: {{plan: {{steps: {steps}}}}}}}"
+        ));
+        let found = config.inputs(&config.projects[0], "app", "main", |_| false);
         assert_eq!(found.values.variables["a"].0, value, "{entries:?}");
         assert_eq!(found.notes.iter().any(|note| note.contains("extra_args")), has_note, "{entries:?}");
     }
