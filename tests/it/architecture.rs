@@ -58,6 +58,7 @@ fn named_tests(document: &str) -> BTreeSet<String> {
     let folders = [
         "agent",
         "api",
+        "callback",
         "cli",
         "emulator",
         "executor",

@@ -94,7 +94,7 @@ pub enum Flaw {
     MockOutputs,
     /// Terraform has deferred a change.
     Deferral,
-    /// An older executor reports no effects.
+    /// The plan is stored without effects.
     NoEffects,
 }
 

@@ -106,7 +106,7 @@ impl ResourceGraph {
     }
 }
 
-/// The number of rows before a page, and its token. A cursor of release 0.2.0 is only the token.
+/// The number of rows before a page, and its token.
 fn split_cursor(cursor: &str) -> (usize, &str) {
     cursor.split_once(':').and_then(|(rows, token)| Some((rows.parse().ok()?, token))).unwrap_or((0, cursor))
 }

@@ -1,4 +1,4 @@
-//! Internal: `terraform login`, an OAuth authorization code grant with PKCE that ends in an API key of the user.
+//! `terraform login`, an OAuth authorization code grant with PKCE that ends in an API key of the user.
 //!
 //! Invariants: a code is sent only to the announced loopback ports. It is valid for one attempt, for five minutes, while
 //! the consenting session lasts, and only with its S256 verifier. Only its digest is stored. The key belongs to one

@@ -1,5 +1,4 @@
-//! The part of the HCP Terraform API that Terraform's `cloud` block and API-driven runs use, under `/api/v2`. Internal: its
-//! Rust items are public only for the tests.
+//! The part of the HCP Terraform API that Terraform's `cloud` block and API-driven runs use, under `/api/v2`.
 //!
 //! Handlers translate between JSON:API and the use cases that `/api/v1` calls. They return [`Problem`]s, which are
 //! converted here. Each file lists its own routes, and a [`Route`] cannot be declared without its access rule.

@@ -82,7 +82,7 @@ async fn the_deployment_shows_the_revision_that_the_last_apply_reported() {
     assert_eq!(
         shown().await,
         json!({ "name": "web", "namespace": "shop", "installed": null }),
-        "an older executor"
+        "the revision was not reported"
     );
     apply(&world, "destroy", Value::Null).await;
     assert_eq!(shown().await, Value::Null);

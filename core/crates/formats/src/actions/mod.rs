@@ -185,8 +185,7 @@ impl Action {
         }
     }
 
-    /// The action that follows from the code of a health reason or a notice alone. Notices of older executors and releases
-    /// have no other.
+    /// The action that follows from the code of a health reason or a notice alone. A stored notice may have no other.
     pub fn of_code(code: &str) -> Option<Self> {
         Some(match code {
             "blocked" => Self::Unblock,

@@ -165,7 +165,7 @@ impl GateResult {
         self.mode == GateMode::Enforce && !matches!(self.verdict, Verdict::Passed | Verdict::Warned)
     }
 
-    /// Whether an executor up to 0.2.0 passed a Helm chart without scanning it. No other passed scan has a reason.
+    /// Whether this stored result passes a Helm chart that was not scanned. No other passed scan has a reason.
     pub fn is_unscanned_pass(&self) -> bool {
         self.gate == GateKind::Scan && self.verdict == Verdict::Passed && self.reason.is_some()
     }

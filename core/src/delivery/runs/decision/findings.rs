@@ -114,7 +114,7 @@ fn of_plan(found: &mut Vec<Objection>, plan: &Plan, is_targeted: bool) {
     found.extend(commands.iter().cloned().map(Objection::Command));
     match effects {
         None => {
-            found.push(Objection::Unknown("what else the apply does, because an older executor planned it"))
+            found.push(Objection::Unknown("what else the apply does, because the plan does not record it"))
         }
         Some(effects) => {
             found.extend(effects.cautions.iter().cloned().map(Objection::Caution));

@@ -70,7 +70,7 @@ fn check_size(
         Tooling::Helm(Some(chart)) => chart,
         Tooling::Helm(None) => {
             found.push(Objection::Unknown(
-                "which permissions the chart has, because an older executor planned it",
+                "which permissions the chart has, because the plan does not record them",
             ));
             SideEffects::default()
         }

@@ -1,4 +1,4 @@
-//! Prepares stored differences, including those of earlier releases, for a terminal or a pull request comment.
+//! Prepares stored differences for a terminal or a pull request comment.
 
 use serde_json::Value;
 
