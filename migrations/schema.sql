@@ -976,6 +976,7 @@ CREATE TABLE agents (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     last_seen_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     stopped_at timestamp with time zone,
+    protocol bigint DEFAULT 1 NOT NULL,
     CONSTRAINT agents_pkey PRIMARY KEY (id),
     CONSTRAINT agents_secret_hash_key UNIQUE (secret_hash),
     CONSTRAINT agents_token FOREIGN KEY (business_unit_id, pool_id, token_id) REFERENCES pool_tokens(business_unit_id, pool_id, id) ON DELETE CASCADE,
@@ -2831,7 +2832,6 @@ CREATE TABLE runs (
     notices jsonb DEFAULT '[]'::jsonb NOT NULL,
     apply_result text,
     helm_release jsonb,
-    helm_executor_id uuid,
     executor_profile text,
     backend jsonb,
     planned_tfstate jsonb,
@@ -3634,7 +3634,6 @@ CREATE TABLE workspaces (
     newer_state_key text,
     pool_id uuid,
     imported_location text,
-    was_generated boolean DEFAULT false NOT NULL,
     is_unconfirmed boolean DEFAULT false NOT NULL,
     is_retired boolean DEFAULT false NOT NULL,
     identity_tokens jsonb DEFAULT '{}'::jsonb NOT NULL,
@@ -4183,7 +4182,8 @@ CREATE VIEW pool_presence AS
     a.slots,
     a.last_seen_at,
     GREATEST((a.slots - x.executors), 0) AS free_slots,
-    (((k.revoked_at IS NULL) AND (a.stopped_at IS NULL) AND ((a.slots + x.executors) > 0) AND (a.last_seen_at > (plumbline_now() - '00:01:00'::interval))) IS TRUE) AS is_online
+    (((k.revoked_at IS NULL) AND (a.stopped_at IS NULL) AND ((a.slots + x.executors) > 0) AND (a.last_seen_at > (plumbline_now() - '00:01:00'::interval))) IS TRUE) AS is_online,
+    a.protocol
    FROM ((agent_pools p
      LEFT JOIN agents a ON ((a.pool_id = p.id)))
      LEFT JOIN pool_tokens k ON ((k.id = a.token_id))),
