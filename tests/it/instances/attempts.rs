@@ -70,8 +70,8 @@ async fn a_late_report_of_an_attempt_that_lost_its_lease_changes_nothing() {
     conn.batch("UPDATE queue_units SET running = 0").await.unwrap();
     drop(conn);
     let fast = world.work().await;
-    for path in ["done", "fail"] {
-        let body = if path == "done" { json!({}) } else { json!({ "kind": "permanent", "error": "late" }) };
+    for path in ["result", "fail"] {
+        let body = if path == "result" { json!({}) } else { json!({ "kind": "permanent", "error": "late" }) };
         let (status, answer) = slow.call(path, body).await;
         assert_eq!(status, StatusCode::CONFLICT, "{answer}");
     }

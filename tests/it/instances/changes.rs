@@ -88,7 +88,7 @@ async fn a_refused_change_returns_to_the_installed_inputs() {
     let world = CatalogFixture::start().await;
     let id = changing_to_blue(&world).await;
     let refusal = json!({ "outputs": {}, "refused": "it would delete a volume claim" });
-    assert_eq!(world.work().await.call("done", refusal).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(world.work().await.call("result", refusal).await.0, StatusCode::NO_CONTENT);
 
     let after = world.instance(&id).await;
     assert_eq!((&after["inputs"], &after["is_behind"]), (&json!({ "colour": "red" }), &json!(false)));
