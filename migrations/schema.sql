@@ -362,7 +362,8 @@ CREATE OR REPLACE FUNCTION public.has_working_webhook(repository uuid)
 AS $function$
     SELECT EXISTS (
         SELECT 1 FROM public.repositories r JOIN public.deliveries d ON d.repository_id = r.id
-        WHERE r.id = repository AND r.last_error IS NULL AND d.created_at > coalesce(r.unannounced_at, '-infinity')
+        WHERE r.id = repository AND r.last_error IS NULL
+          AND d.created_at > greatest(r.unannounced_at, (SELECT public.plumbline_now()) - interval '30 days')
           AND d.created_at >= coalesce((
               SELECT c.updated_at FROM public.unit_config c
               WHERE c.business_unit_id = r.business_unit_id AND c.key = 'webhook.secret'), '-infinity'))
@@ -3730,7 +3731,7 @@ CREATE INDEX delivered_secrets_due ON public.delivered_secrets USING btree (due_
 
 CREATE INDEX delivered_secrets_of_instance ON public.delivered_secrets USING btree (instance_id);
 
-CREATE INDEX deliveries_by_age ON public.deliveries USING btree (created_at);
+CREATE INDEX deliveries_by_age ON public.deliveries USING btree (created_at) WHERE (sender_account IS NULL);
 
 CREATE INDEX deliveries_by_commit ON public.deliveries USING btree (repository_id, commit_sha);
 

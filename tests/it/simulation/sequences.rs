@@ -2,7 +2,7 @@
 
 use super::code::Item;
 use super::coverage::Coverage;
-use super::disturbances::{APPROVE, NO_RULE, PULL, add, apply, push, rule};
+use super::disturbances::{APPROVE, NO_RULE, NOT_AUTHOR, PULL, add, apply, push, rule};
 use super::model::{Approver, Model, Run};
 use super::operations::Action::{
     ApplyOnLaptop, Decide, Execute, FailExecutor, KillExecutor, Launch, MergePull, OpenPull, Pool,
@@ -49,6 +49,18 @@ async fn a_destroy_after_a_lost_first_apply_names_only_what_a_laptop_changed() {
     play(&[&planned, &lost, &laptop], |model| {
         assert_eq!(model.runs.values().next().unwrap().progress.reason.as_deref(), Some("lost"));
         assert!(model.findings(*model.runs.keys().next_back().unwrap()).contains("outside_change"));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_author_of_an_unapplied_change_cannot_approve_it_after_weeks() {
+    let unapplied = [NOT_AUTHOR, push(Item::Service), Settle, As(Ann, Decide(Verb::Cancel))];
+    let later =
+        [Do(Wait { hours: 40 * 24 }), Do(apply(Extra::Plain)), Settle, As(Ann, Decide(Verb::Approve))];
+    play(&[DEPLOYED, &unapplied, &later], |model| {
+        let run = model.runs.values().rfind(|run| run.mutates()).unwrap();
+        assert!(run.progress.awaits_approval() && run.votes.is_empty());
     })
     .await;
 }

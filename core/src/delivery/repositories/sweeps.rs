@@ -34,7 +34,7 @@ pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
     Ok(due.len())
 }
 
-/// Deletes deliveries after 30 days.
+/// Deletes deliveries after 30 days, except those that name the pusher of a commit.
 pub(crate) async fn purge_deliveries(deps: &Deps) -> Result<u64, DbError> {
     deliveries::purge(&deps.db.conn().await?).await
 }

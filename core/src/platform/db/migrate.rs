@@ -204,6 +204,7 @@ migrations! {
     1231 "rehearsals";
     1232 "agent_protocols";
     1233 "executor_capabilities";
+    1235 "pushers";
     1240 "overtake_counts";
     1241 "task_kinds";
     1242 "use_case_triggers";

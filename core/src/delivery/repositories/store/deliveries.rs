@@ -12,7 +12,7 @@ const LIST: &str = "
     SELECT id, repository_id, forge, delivery_key, event, branch, commit_sha, pull_request_number, verdict, reason, created_at
     FROM deliveries
     WHERE ($1::uuid IS NULL OR business_unit_id = $1) AND ($2::uuid IS NULL OR repository_id = $2)
-      AND ($3::uuid IS NULL OR id < $3)
+      AND ($3::uuid IS NULL OR id < $3) AND created_at >= (SELECT plumbline_now()) - interval '30 days'
     ORDER BY id DESC LIMIT $4";
 
 pub(in crate::delivery::repositories) async fn list(
@@ -106,9 +106,11 @@ pub(crate) async fn pushed(
     Ok(rows.iter().map(|row| row.get(0)).collect())
 }
 
+// Approval rules need the pusher of a commit for as long as a run can contain, repeat or promote it.
 const PURGE: &str = "
-    DELETE FROM deliveries
-    WHERE id IN (SELECT id FROM deliveries WHERE created_at < plumbline_now() - interval '30 days' LIMIT 10000)";
+    DELETE FROM deliveries WHERE id IN (
+        SELECT id FROM deliveries
+        WHERE created_at < plumbline_now() - interval '30 days' AND sender_account IS NULL LIMIT 10000)";
 
 pub(in crate::delivery::repositories) async fn purge(query: &impl Query) -> Result<u64, DbError> {
     query.execute(PURGE, &[]).await
