@@ -2,8 +2,9 @@
 
 use std::ffi::OsString;
 
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgMatches, Command, Error};
+use plumbline_core::formats::text::is_misspelling;
 
 /// Each verb and its synonyms. No command is named by a synonym.
 const VERBS: [(&str, &[&str]); 5] = [
@@ -18,6 +19,37 @@ const WORKSPACE: &str = "workspace";
 /// Parses a command line, including the program's name. If it has the workspace in the form that the command does not
 /// declare, it is parsed again with that form.
 pub fn parse(definition: impl Fn() -> Command, words: &[OsString]) -> Result<ArgMatches, Error> {
+    parse_either_form(&definition, words).map_err(|error| limit_suggestions(error, &definition()))
+}
+
+/// Clap suggests any similar name, which can mean something else: `rollback` for `rm-lock`. Only the correction of a
+/// typo or the completion of a prefix is kept, and a top-level command comes first.
+fn limit_suggestions(mut error: Error, root: &Command) -> Error {
+    let (given, suggested) = match error.kind() {
+        ErrorKind::InvalidSubcommand => (ContextKind::InvalidSubcommand, ContextKind::SuggestedSubcommand),
+        ErrorKind::UnknownArgument => (ContextKind::InvalidArg, ContextKind::SuggestedArg),
+        _ => return error,
+    };
+    let given = error.get(given).map(ToString::to_string).unwrap_or_default();
+    let mut names = match error.remove(suggested) {
+        Some(ContextValue::String(name)) => vec![name],
+        Some(ContextValue::Strings(names)) => names,
+        _ => return error,
+    };
+    names.retain(|name| name.starts_with(&given) || is_misspelling(&given, name));
+    if root.find_subcommand(&given).is_some() {
+        names = vec![format!("{root} {given}")];
+    }
+    if !names.is_empty() {
+        error.insert(suggested, ContextValue::Strings(names));
+    } else if error.kind() == ErrorKind::UnknownArgument {
+        // The usage line has the suggested flag too.
+        error.remove(ContextKind::Usage);
+    }
+    error
+}
+
+fn parse_either_form(definition: impl Fn() -> Command, words: &[OsString]) -> Result<ArgMatches, Error> {
     let error = match definition().try_get_matches_from(words) {
         Err(error) if error.kind() == ErrorKind::UnknownArgument => error,
         result => return result,
@@ -131,10 +163,30 @@ mod tests {
     }
 
     #[test]
-    fn terraforms_state_rm_is_not_taken_for_a_forced_unlock() {
-        let error = parsed("state rm web").unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::InvalidSubcommand);
-        assert!(!error.to_string().contains("lock"), "{error}");
+    fn no_suggestion_means_something_else() {
+        for (line, other) in [
+            ("state rm web", "lock"),
+            ("state rm-lock web", "rollback"),
+            ("user revoke ann", "remove"),
+            ("workspace unlock web", "unblock"),
+            ("auto-apply update night --allow x", "--all-workspaces"),
+        ] {
+            let error = parsed(line).unwrap_err().to_string();
+            assert!(!error.contains(other), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_typo_a_prefix_and_a_misplaced_command_get_a_suggestion() {
+        for (line, meant) in [
+            ("state verisons web", "'versions'"),
+            ("state force web", "'force-unlock'"),
+            ("lock web --reasn x", "'--reason'"),
+            ("workspace unlock web", "'plumb unlock'"),
+        ] {
+            let error = parsed(line).unwrap_err().to_string();
+            assert!(error.contains(meant), "{error}");
+        }
     }
 
     #[test]
