@@ -90,7 +90,7 @@ pub(crate) async fn run(app: &App, args: ImportArgs) -> anyhow::Result<Outcome> 
     };
     // Each repetition needs the user's confirmation.
     let document = loop {
-        let first = send(!yes, None).await?;
+        let first = send(!yes, None).await.with_context(|| format!("cannot import {}", file.display()))?;
         let imported: Imported = first.read()?;
         let (changes, revision) = (imported.changes(), imported.revision.clone());
         if !app.screen.json {
