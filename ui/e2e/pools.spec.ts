@@ -40,7 +40,7 @@ test("a run waits for its pool, whose token admits an agent until it is revoked"
   const register = () =>
     page.request.post(`${installation.url}/executor/v1/agents`, {
       headers: { Authorization: `Bearer ${token}` },
-      data: { name: MARKUP, version: "1.0.0", platform, profiles: [], slots: 2 },
+      data: { name: MARKUP, version: "1.0.0", protocol: 2, platform, profiles: [], slots: 2 },
     });
   await expect(await register()).toBeOK();
   await page.reload();

@@ -122,10 +122,7 @@ async fn an_apply_gets_the_helm_values_of_its_plan() {
     assert_eq!(planner.bundle.variables[0].key, "helm:auth.password");
 
     refusal(&planner).await;
-    assert_eq!(
-        planner.plan_done(ADDS_ONE, summarise(ADDS_ONE.as_bytes()).ok()).await.0,
-        StatusCode::NO_CONTENT
-    );
+    assert_eq!(report_plan(&planner).await.0, StatusCode::NO_CONTENT);
 
     for key in ["helm:image.tag", "region"] {
         assert_eq!(set(&world, json!({ "key": key, "value": "2" })).await, StatusCode::CREATED);
