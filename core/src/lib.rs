@@ -10,6 +10,7 @@
     not(feature = "store"),
     expect(
         dead_code,
+        unused_imports,
         reason = "the pure half is compiled alone only to prove its layering; services use the rest"
     )
 )]
