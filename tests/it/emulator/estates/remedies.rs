@@ -209,12 +209,12 @@ impl Trial {
         );
         self.stack("files", &code, "").await;
         self.estate.apply("files").await;
+        // Every repair is followed by a check, which must end before the next change, or it would report that change.
         let is_repaired = || async {
-            let is_idle = self.estate.json("run list").await["items"].as_array().unwrap().iter().all(|run| {
-                !["pending", "running", "planning", "applying"].contains(&run["status"].as_str().unwrap())
-            });
             let content = std::fs::read_to_string(file).unwrap();
-            if is_idle && content == "declared" { Ok(()) } else { Err(content) }
+            let newest = self.estate.newest().await;
+            let is_checked = newest["command"] == "drift" && !newest["completed_at"].is_null();
+            if is_checked && content == "declared" { Ok(()) } else { Err(format!("{content}: {newest}")) }
         };
         let repaired = || poll(Duration::from_secs(120), Duration::from_millis(300), is_repaired);
         let change = async || {
