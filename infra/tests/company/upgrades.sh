@@ -24,8 +24,8 @@ HCL
   git -C repositories/upgrades -c user.name=Test -c user.email=test@example.com commit -qm Start
 }
 
-# `begin_apply NAME` installs the previous release. Sets $agent, $slow_run, and $waiting_run, which awaits approval.
-begin_apply() {
+# `install_previous NAME` installs the previous release, and begins an apply. Sets $agent, $slow_run, and $waiting_run, which awaits approval.
+install_previous() {
   release=previous
   step "Install $(plumb --version) as $1, and begin an apply on an agent"
   rm -f signals/{begun,finish}
@@ -79,7 +79,7 @@ is_paused() { plumb admin status --json | jq -e .paused; }
 upgrade_with_pause() {
   local pause
   write_settings plumbline 8081 server
-  begin_apply plumbline
+  install_previous plumbline
 
   step "Pause, and upgrade the schema, the server and the agent"
   start plumb plumb admin pause --reason upgrade --wait
@@ -106,7 +106,7 @@ upgrade_without_pause() {
   create_bucket unpaused
   write_settings unpaused 8084 staging
   say PLUMBLINE_ROLE_PREFIX=unpaused >>unpaused.env
-  begin_apply unpaused
+  install_previous unpaused
 
   step "Migrate during the apply"
   # This pause only fills the queue. It does not wait, and ends while the previous server still runs.
