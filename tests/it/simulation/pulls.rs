@@ -20,7 +20,7 @@ pub struct Pull {
     /// Plumbline's summary comment and the list of runs with their roles, as they were last read.
     pub comment: String,
     pub listed: BTreeSet<(Uuid, String)>,
-    /// Whether a workspace was locked or time has passed since the comment was written.
+    /// Whether a lock, a setting or the time has changed since the comment was written.
     pub is_overtaken: bool,
     /// The steps that users have taken, each with [`Model::epoch`] at that time.
     pub followed: BTreeSet<(User, String, [usize; 2])>,

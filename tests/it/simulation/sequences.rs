@@ -9,11 +9,11 @@ use super::operations::Action::{
     PushBranch, RunSchedule, Start, Tamper, Unblock, Wait, Work,
 };
 use super::operations::Command::{Apply, Destroy, Drift};
-use super::operations::Source::Tracked;
+use super::operations::Source::{Tracked, Upload};
 use super::operations::User::Ann;
-use super::operations::{Action, Extent, Extra, PoolAction, Verb};
+use super::operations::{Action, Extent, Extra, Operation, PoolAction, Switch, Verb, Workspace};
 use super::policies::Allow;
-use super::rounds::Step::{self, As, Do, Settle};
+use super::rounds::Step::{self, As, Do, Settle, Upstream};
 
 /// Gives the workspace a state.
 const DEPLOYED: &[Step] = &[add(rule(Allow::Ordinary)), push(Item::Service), Settle];
@@ -77,6 +77,62 @@ async fn a_pool_changes_at_each_step_of_a_drift_check() {
         })
         .await;
     }
+}
+
+#[tokio::test]
+async fn a_workspace_without_runs_from_git_learns_that_its_plan_is_behind_the_branch() {
+    let prod = Workspace { is_prod: true, stack: 0 };
+    super::play(&mut Coverage::default(), "make test TEST=simulation::sequences", async |episode| {
+        episode.perform(Operation::by_admin(prod, apply(Extra::Plain))).await?;
+        episode.take(&[Settle, push(Item::Service), Settle]).await?;
+        let model = &episode.world.model;
+        assert!(model.findings(model.runs_of(prod).next().unwrap().0).contains("code"));
+        Ok(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_offered_approval_is_refused_with_its_reason_after_uploads_are_disallowed() {
+    let upload = [Do(MergePull), Do(Start(Apply, Upload(Item::Cache), Extra::Plain)), Settle];
+    let refused = [Do(Action::Set(Switch::PlanOnlyUploads, true)), Do(Action::FollowComment)];
+    play(&[DEPLOYED, PULL, &upload, &refused], |model| {
+        let comment = &model.pulls.values().next().unwrap().comment;
+        assert!(comment.contains("cannot continue: uploads disallowed"), "{comment}");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_push_that_waited_for_its_upstream_rebuilds_what_a_later_run_destroyed() {
+    let waiting = [NO_RULE, Upstream(Action::Push(Item::Service, Extent::WithDependent)), Settle];
+    let destroyed = [Do(Start(Destroy, Tracked, Extra::Plain)), Settle, APPROVE, Settle];
+    let rebuilt = [Upstream(Decide(Verb::Approve)), Settle, APPROVE, Settle];
+    play(&[DEPLOYED, &waiting, &destroyed, &rebuilt], |model| {
+        let destroy = last_apply(model);
+        assert!(model.is_deployed(destroy.workspace) && destroy.plan().inputs.is_destroy);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_apply_ends_the_drift_although_the_pool_changes_before_its_approval() {
+    let drifted =
+        [Do(Pool(PoolAction::CreatePools)), Do(Tamper), Do(Start(Drift, Tracked, Extra::Plain)), Settle];
+    let moved =
+        [Do(apply(Extra::Plain)), Settle, Do(Pool(PoolAction::AssignPool(Some("east")))), APPROVE, Settle];
+    play(&[DEPLOYED, &drifted, &moved], |model| assert!(last_apply(model).plan().drift.is_some())).await;
+}
+
+#[tokio::test]
+async fn the_failed_plan_of_a_destroy_of_uploaded_code_changes_no_status() {
+    let uploaded = [Do(Start(Apply, Upload(Item::Cache), Extra::Plain)), Settle, APPROVE, Settle];
+    let failed = [Do(Start(Destroy, Tracked, Extra::Plain)), Do(Launch), Do(Execute), Do(FailExecutor)];
+    play(&[DEPLOYED, &uploaded, &failed], |model| {
+        let destroy = &model.runs.values().next_back().unwrap().progress;
+        assert!(destroy.has_failed() && !destroy.is_on_branch);
+    })
+    .await;
 }
 
 async fn play(steps: &[&[Step]], check: impl FnOnce(&Model)) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::delivery::repositories;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_test_support::forges::hosted::TOKEN;
@@ -104,6 +105,8 @@ impl<'p> World<'p> {
             }
             self.model.histories.insert(workspace, History::default());
         }
+        // The reconciler links `prod` to the repository within a minute.
+        repositories::sweeps::enqueue_due(&self.plane.deps).await.unwrap();
     }
 
     async fn create_workspace(&mut self, workspace: Workspace) {

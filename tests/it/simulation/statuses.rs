@@ -136,7 +136,7 @@ impl World<'_> {
         };
         if let Some((other, apply)) = applied.filter(|_| applied_at > run.started_at)
             && self.is_of_branch(other)
-            && apply.progress.commit == run.progress.commit
+            && (run.begun_at.is_some() || apply.progress.commit == run.progress.commit)
         {
             (id, run) = (other, apply);
         }
@@ -185,7 +185,8 @@ impl World<'_> {
             return false;
         }
         if run.progress.command == "destroy" {
-            return run.begun_at.is_some() || (run.progress.status == "failed" && run.plan.is_none());
+            let has_failed_to_plan = run.progress.status == "failed" && run.plan.is_none();
+            return run.progress.is_on_branch && (run.begun_at.is_some() || has_failed_to_plan);
         }
         let number =
             |run: &Run| run.progress.commit.as_ref().map(|commit| self.repository.commits[commit].number);

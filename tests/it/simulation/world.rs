@@ -18,7 +18,7 @@ use super::hosts::Host;
 use super::model::{Model, Tick};
 use super::objections::Codes;
 use super::observation::Queue;
-use super::operations::{Action, Operation, Outcome, User, Workspace};
+use super::operations::{Action, Operation, Outcome, Switch, User, Workspace};
 use super::policies::{Right, Window};
 use super::pulls::{Pull, PullStatus};
 use super::repository::Repository;
@@ -96,7 +96,10 @@ impl World<'_> {
         if outcome == Outcome::Skipped || matches!(operation.action, Action::Stack(..)) {
             return outcome;
         }
-        if operation.action == Action::Lock {
+        if matches!(
+            operation.action,
+            Action::Lock | Action::Set(Switch::PlanOnlyUploads | Switch::ScanWarnings, _)
+        ) {
             self.model.pulls.values_mut().for_each(|pull| pull.is_overtaken = true);
         }
         if !operation.action.is_progress() {

@@ -78,13 +78,14 @@ LEFT JOIN LATERAL (SELECT id, command, error, commit_sha, outside_change, starte
 LEFT JOIN LATERAL (
     SELECT jsonb_path_query_array(jsonb_agg(s.notices), '$[*].notices[*].code') AS codes
     FROM run_steps s WHERE s.run_id = latest.id) steps ON true
--- That run, unless it has failed. An earlier run of the same commit knows more if it was applied later.
+-- That run, unless it has failed. An earlier run knows more if it was applied later, and has the same commit or follows its apply.
 LEFT JOIN LATERAL (
     SELECT id, command, status, trigger_source, has_changes, plan_summary, settings_md5, commit_sha, commit_seen_at,
            is_commit_unsynced, created_at, started_at, planned_at
     FROM runs WHERE id = (SELECT CASE
         WHEN result.has_failed THEN NULL
-        WHEN applied.completed_at > latest.started_at AND applied.commit_sha IS NOT DISTINCT FROM latest.commit_sha
+        WHEN applied.completed_at > latest.started_at
+             AND (latest.apply_begun_at IS NOT NULL OR applied.commit_sha IS NOT DISTINCT FROM latest.commit_sha)
         THEN coalesce((SELECT id FROM branch_runs(w.id, w.repo_url, w.repo_ref) WHERE id = applied.id), latest.id)
         ELSE latest.id END)
     OFFSET 0) compared ON true

@@ -6,6 +6,7 @@ use crate::delivery::drift::additions::service::Coverage;
 use crate::delivery::drift::reports::Stale;
 use crate::delivery::drift::{repairs, reports as drift_reports};
 use crate::delivery::module_usage;
+use crate::delivery::runs::decision::again::CHANGED_INPUTS;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::{notices, reading, staleness};
 use crate::delivery::runs::store::{self, StoredRun, deployments};
@@ -160,9 +161,10 @@ async fn plans_tracked_code(
         && (applies_upload || store::variables::sealed_variables(query, run.id).await?.is_none()))
 }
 
-/// The first notice that puts the run's plan in doubt.
+/// The first notice that puts the run's plan in doubt. A later change of its inputs does not: the verdict compares those.
 pub(crate) async fn doubt_in(query: &impl Query, run: &Run) -> Result<Option<Notice>, RunError> {
-    Ok(notices::of(query, run.id).await?.into_iter().find(Notice::doubts_plan))
+    let mut notices = notices::of(query, run.id).await?.into_iter();
+    Ok(notices.find(|notice| notice.doubts_plan() && !CHANGED_INPUTS.contains(&notice.code.as_str())))
 }
 
 /// Whether the run refreshed every resource, and planned to remove all differences.
