@@ -94,11 +94,10 @@ fn complete(document: &mut OpenApi) {
         .schemas
         .extend(TaskResults::openapi().components.into_iter().flat_map(|results| results.schemas));
     // Generated clients also know these schemas by a second name.
-    let details = ["Candidate", "ImportedWorkspace"].map(|name| (format!("{name}Detail"), name));
-    let others =
-        [("Discovered", "DiscoveryOutcome"), ("ImportResult", "ImportOutcome"), ("TaskRecord", "TaskView")];
-    for (alias, name) in details.into_iter().chain(others.map(|(alias, name)| (alias.into(), name))) {
-        components.schemas.insert(alias, Ref::from_schema_name(name).into());
+    for (alias, name) in
+        [("Discovered", "DiscoveryOutcome"), ("ImportResult", "ImportOutcome"), ("TaskRecord", "TaskView")]
+    {
+        components.schemas.insert(alias.into(), Ref::from_schema_name(name).into());
     }
     components
         .schemas

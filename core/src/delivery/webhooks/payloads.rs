@@ -42,7 +42,6 @@ const UNRELATED_PIPELINE: &str = "The event does not announce a CI pipeline of a
 const MARKER_PREFIX: &str = "<!-- plumbline:";
 
 /// What identifies the subject of a delivery when its URLs and numbers do not.
-#[cfg_attr(not(feature = "store"), expect(dead_code, reason = "only the service looks them up"))]
 pub struct Identifiers {
     /// The forge's ID of the repository.
     pub forge_id: Option<i64>,
