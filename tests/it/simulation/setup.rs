@@ -105,7 +105,11 @@ impl<'p> World<'p> {
             }
             self.model.histories.insert(workspace, History::default());
         }
-        // The reconciler links `prod` to the repository within a minute.
+        self.link_workspaces().await;
+    }
+
+    /// The reconciler links a new workspace to its repository within a minute, and the simulation's clock moves in hours.
+    pub async fn link_workspaces(&self) {
         repositories::sweeps::enqueue_due(&self.plane.deps).await.unwrap();
     }
 

@@ -155,13 +155,6 @@ impl World<'_> {
             _ if plan.flaw == Some(Flaw::Deferral) => "unknown",
             _ => "in_sync",
         };
-        // Its new workspace is not synced until a sweep has linked it to the repository.
-        if run.progress.source == "promotion"
-            && result == "in_sync"
-            && run.progress.commit == self.model.synced_commit
-        {
-            return vec![result, "unknown"];
-        }
         if history.size != run.size || history.secret_set_at.max(history.secret_written_at) > run.started_at {
             return vec!["unknown"];
         }

@@ -176,6 +176,7 @@ impl World<'_> {
         let known = self.workspaces.insert(target, id_of(&answer["workspace_id"]));
         assert!(known.is_none_or(|id| id == self.workspaces[&target]), "{target} has a second workspace");
         if known.is_none() {
+            self.link_workspaces().await;
             self.note_copy(source, target).await;
             let is_carried = |policy: &Policy| {
                 policy.terms.kind() != Kind::ApprovalRule
