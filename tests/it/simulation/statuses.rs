@@ -99,9 +99,8 @@ impl World<'_> {
             return match run {
                 _ if run.progress.awaits_approval() => vec!["awaiting_approval"],
                 _ if run.progress.is_waiting => vec!["waiting"],
-                _ if run.is_due() && (run.was_held || self.model.is_on(Switch::Freeze, workspace)) => {
-                    vec!["waiting", "running"]
-                }
+                _ if run.is_due() && self.model.is_on(Switch::Freeze, workspace) => vec!["waiting"],
+                _ if run.is_due() && run.was_held => vec!["waiting", "running"],
                 _ => vec!["running"],
             };
         }

@@ -21,6 +21,8 @@ pub(super) struct Evidence {
     pub(super) unaccepted_in: Option<RunId>,
     pub(super) is_directory_missing: bool,
     pub(super) is_locked: bool,
+    pub(super) is_frozen: bool,
+    pub(super) is_paused: bool,
     pub(super) has_repository: bool,
     /// Plumbline stores the state, and it has no resources.
     pub(super) is_state_empty: bool,
@@ -105,6 +107,8 @@ pub(super) struct OpenRun {
     pub(super) status: RunStatus,
     /// Whether it waits for its workspace.
     pub(super) is_queued: bool,
+    /// Whether it is approved, and its apply has not begun.
+    pub(super) is_due: bool,
     /// What it waits for, if that is recorded on the run.
     pub(super) hold: Option<String>,
     /// The summary of a plan that awaits approval.

@@ -121,6 +121,8 @@ fn of_open_run(evidence: &Evidence, run: &OpenRun) -> WorkspaceCondition {
         _ if run.is_queued && evidence.blocked.is_some() => Some("the workspace is blocked"),
         _ if run.is_queued && evidence.is_locked => Some("the workspace is locked"),
         Some(hold) => Some(hold.trim_end_matches('.')),
+        None if run.is_due && evidence.is_frozen => Some("the business unit is frozen"),
+        None if run.is_due && evidence.is_paused => Some("the installation is paused"),
         None => run.is_queued.then_some("a pull request, another run or a state lock holds the workspace"),
     };
     let (code, reason) = match (run.status, hold) {

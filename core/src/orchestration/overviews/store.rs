@@ -89,6 +89,8 @@ fn read_evidence(row: &Row) -> Result<Evidence, DbError> {
         unaccepted_in: row.get("unaccepted_run_id"),
         is_directory_missing,
         is_locked,
+        is_frozen,
+        is_paused,
         has_repository,
         is_state_empty,
         tip: Tip::read(row),

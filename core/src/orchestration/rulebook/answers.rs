@@ -109,7 +109,7 @@ fn approval(rules: &Rules) -> Vec<RuleStatement> {
 fn time(workspace: &Workspace, facts: &Circumstances, rules: &Rules) -> Vec<RuleStatement> {
     let freeze = facts.is_frozen.then(|| {
         format!(
-            "Not while the business unit is frozen: {}",
+            "Not by a run while the business unit is frozen: {}",
             facts.freeze_reason.as_deref().unwrap_or_default()
         )
     });

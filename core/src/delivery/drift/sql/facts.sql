@@ -7,7 +7,7 @@
            e.health AS stored_health, w.repo_url, w.repo_ref, w.repository_id, w.linked_url, w.fingerprint, w.path_status,
            w.path_checked_at, w.seen_commit, w.seen_changed_at, w.same_inputs_commit, w.unaccepted_run_id,
            w.blocked_reason, w.blocked_run_id, r.stale_reason AS drift_doubt, w.locked_at, w.state_mode,
-           w.declares_state, t.workspace_id IS NOT NULL AS has_tfstate,
+           w.declares_state, t.workspace_id IS NOT NULL AS has_tfstate, u.frozen_at,
            w.id IN (SELECT workspace_id FROM schedules WHERE command = 'drift') AS has_any_schedule,
            r.run_id, r.requested_at, r.partly_checked,
            -- The first apply of an instance checks it.

@@ -43,6 +43,7 @@ SELECT w.id, inputs.upstreams, failed.id AS failed_apply_id, failed.error AS fai
                WHEN inputs.has_new_outputs IS NOT FALSE THEN 'shared_outputs' END) END AS comparison,
        (SELECT jsonb_build_object(
                    'id', r.id, 'command', r.command, 'status', r.status, 'is_queued', r.waiting,
+                   'is_due', r.status = 'applying' AND r.apply_begun_at IS NULL,
                    'hold', CASE WHEN r.waiting THEN r.hold_reason WHEN r.apply_begun_at IS NULL THEN r.window_reason END,
                    'changes', CASE WHEN r.status = 'awaiting_approval' THEN r.plan_summary END)
         FROM (SELECT id FROM runs

@@ -18,6 +18,7 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
        f.unaccepted_run_id, f.blocked_reason, f.blocked_run_id, f.path_status = 'orphaned' AS is_directory_missing,
        f.locked_at IS NOT NULL AS is_locked, f.repo_url <> '' AS has_repository, f.drift_doubt,
        f.kind <> 'helm' AND f.state_mode = 'managed' AND f.obstacle IS NOT DISTINCT FROM 'not_applied' AS is_state_empty,
+       f.frozen_at IS NOT NULL AS is_frozen, (SELECT paused_at IS NOT NULL FROM launch_budget) AS is_paused,
        need.drift OR need.health AS needs_history,
        CASE WHEN need.health THEN (SELECT jsonb_strip_nulls(to_jsonb(l)) FROM live_health l WHERE l.id = f.id)
             WHEN $6 THEN f.stored_health END AS health
