@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use plumbline_core::delivery::repositories::dependencies;
 use plumbline_core::platform::db::Query as _;
 use plumbline_test_support::forges::{Host as _, PLUMBLINE};
 use uuid::Uuid;
@@ -48,6 +49,10 @@ impl World<'_> {
         if is_busy || is_hindered || numbers.iter().any(|number| self.step_of(*number, User::Admin).is_some())
         {
             return Outcome::Skipped;
+        }
+        // Within a minute, the reconciler finds the run that has replaced the one for which a held run waits.
+        if dependencies::sweep(&self.plane.deps).await.unwrap() > 0 {
+            return Outcome::Done;
         }
         for number in numbers {
             self.read_list(number).await;

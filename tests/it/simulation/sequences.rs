@@ -135,6 +135,22 @@ async fn the_failed_plan_of_a_destroy_of_uploaded_code_changes_no_status() {
     .await;
 }
 
+#[tokio::test]
+async fn a_comment_leads_through_the_retry_of_a_failed_upstream_run() {
+    let planning = [NO_RULE, Upstream(Action::Push(Item::Service, Extent::Alone)), Do(Work), Do(Launch)];
+    let failed = [Upstream(Execute), Upstream(FailExecutor), Settle];
+    let retried = [Do(MergePull), Settle, Do(Action::FollowComment), Settle];
+    super::play(&mut Coverage::default(), "make test TEST=simulation::sequences", async |episode| {
+        episode.take(&[DEPLOYED, &planning, &failed, PULL, &retried].concat()).await?;
+        episode.close().await?;
+        assert!(
+            episode.world.model.runs.values().any(|run| run.has_applied() && !run.origin.merges.is_empty())
+        );
+        Ok(())
+    })
+    .await;
+}
+
 async fn play(steps: &[&[Step]], check: impl FnOnce(&Model)) {
     super::play(&mut Coverage::default(), "make test TEST=simulation::sequences", async |episode| {
         episode.take(&steps.concat()).await?;
