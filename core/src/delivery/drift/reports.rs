@@ -67,7 +67,12 @@ pub(crate) async fn record(
 
 /// Clears the report after a full apply, unless drift was first found after the run began to plan. The index task
 /// that follows every apply requests the classification.
-pub(crate) async fn clear(tx: &Tx<'_>, workspace: &Workspace, run: &Run) -> Result<(), DbError> {
+pub(crate) async fn clear(
+    tx: &Tx<'_>,
+    workspace: &Workspace,
+    run: &Run,
+    status: DriftStatus,
+) -> Result<(), DbError> {
     let previous = Previous::load(tx, workspace).await?;
     let is_later = |at: DateTime<Utc>| at > run.started_at.unwrap_or(run.created_at);
     let has_later_drift = previous.counted.iter().any(|finding| is_later(finding.detected_at))
@@ -76,7 +81,7 @@ pub(crate) async fn clear(tx: &Tx<'_>, workspace: &Workspace, run: &Run) -> Resu
         return mark_stale(tx, workspace, Stale::Applied).await.map(drop);
     }
     store::replace(tx, workspace, run.id, &PlanDrift::default()).await?;
-    workspaces::drift::record_at(tx, workspace.id, DriftStatus::Clean, run.planned_at).await
+    workspaces::drift::record_at(tx, workspace.id, status, run.planned_at).await
 }
 
 /// Keeps the last good report and records why it may be outdated. Returns whether it was stale for this reason already.

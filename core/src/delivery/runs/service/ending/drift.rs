@@ -18,7 +18,7 @@ use crate::formats::protocol::{PlanDone, RunCommand};
 use crate::platform::access::Scope;
 use crate::platform::db::{Query, Tx};
 use crate::platform::tasks::background;
-use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
+use crate::targets::workspaces::{self, DriftStatus, Workspace, WorkspaceKind};
 
 /// A drift check has its plan.
 pub(crate) async fn conclude(
@@ -95,9 +95,15 @@ pub(super) async fn ended(
             && is_full_apply(stored, &workspace)
             && plans_tracked_code(tx, stored, &workspace).await?;
         if is_full {
-            match doubt_in(tx, run).await? {
-                None => drift_reports::clear(tx, &workspace, run).await?,
-                Some(notice) => drift_reports::mark_doubted(tx, &workspace, &notice).await?,
+            let mut doubts = notices::of(tx, run.id).await?;
+            doubts.retain(Notice::doubts_plan);
+            // An apply whose inputs have changed since confirms nothing, but it has reverted the drift.
+            if doubts.iter().all(|notice| CHANGED_INPUTS.contains(&notice.code.as_str())) {
+                let status = if doubts.is_empty() { DriftStatus::Clean } else { DriftStatus::Unknown };
+                drift_reports::clear(tx, &workspace, run, status).await?;
+            }
+            if let Some(notice) = doubts.first() {
+                drift_reports::mark_doubted(tx, &workspace, notice).await?;
             }
         } else if stored.apply_begun_at.is_some() && workspace.drift_checked_at.is_some() {
             drift_reports::mark_stale(tx, &workspace, Stale::Applied).await?;
@@ -161,10 +167,9 @@ async fn plans_tracked_code(
         && (applies_upload || store::variables::sealed_variables(query, run.id).await?.is_none()))
 }
 
-/// The first notice that puts the run's plan in doubt. A later change of its inputs does not: the verdict compares those.
+/// The first notice that puts the run's plan in doubt.
 pub(crate) async fn doubt_in(query: &impl Query, run: &Run) -> Result<Option<Notice>, RunError> {
-    let mut notices = notices::of(query, run.id).await?.into_iter();
-    Ok(notices.find(|notice| notice.doubts_plan() && !CHANGED_INPUTS.contains(&notice.code.as_str())))
+    Ok(notices::of(query, run.id).await?.into_iter().find(Notice::doubts_plan))
 }
 
 /// Whether the run refreshed every resource, and planned to remove all differences.
