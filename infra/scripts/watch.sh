@@ -7,6 +7,8 @@ need_git
 need_cargo
 # Everything at once, so that the first request to each function does not wait for the compiler.
 cargo build --locked --bins
+# Built alone, as `cargo lambda watch` does, the console needs another build of its dependencies.
+cargo build --locked --bin plumbline-console
 infra/scripts/ui.sh build || say "warning: cannot build the web console; it is missing or out of date" >&2
 use_tool cargo-lambda
 exec "$BIN/plumbline-emulator" up --watch --cache "$CACHE" "$@"
